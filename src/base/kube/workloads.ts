@@ -165,3 +165,18 @@ export const withPinnedImages = (object: KubeObject, pins: readonly ImagePin[] =
  */
 export const getAppImage = (app: KubeObject): string =>
   asString(asRecord(asArray(getWorkloadPodSpec(app)['containers'])[0])['image']) ?? '';
+
+/**
+ * The API groups that Deployments have belonged to. The HPA controller finds its target by group and kind, and ignores
+ * the version.
+ */
+const DEPLOYMENT_API_GROUPS = ['apps', 'extensions', ''];
+
+/** True for a HorizontalPodAutoscaler or a KEDA ScaledObject that scales this Deployment. */
+export const autoscalerTargetsDeployment = (autoscaler: KubeObject, deployment: string): boolean => {
+  const target = asRecord(asRecord(autoscaler['spec'])['scaleTargetRef']);
+  const group = getApiGroup({ apiVersion: asString(target['apiVersion']) ?? '' });
+  // In a KEDA ScaledObject, `scaleTargetRef.kind` defaults to Deployment.
+  const kind = asString(target['kind']) ?? 'Deployment';
+  return kind === 'Deployment' && target['name'] === deployment && DEPLOYMENT_API_GROUPS.includes(group);
+};

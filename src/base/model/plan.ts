@@ -258,6 +258,8 @@ export const planSchema = z.object({
   configChanges: configChangesSchema.exactOptional(),
   /** Stable's replica count at the start. Stable never runs fewer pods while a rollback is possible. */
   stableReplicas: countSchema,
+  /** The pods that a release with `helm` or `apply` gives stable. Unset if it adds none. */
+  releasedReplicas: countSchema.exactOptional(),
   /**
    * The hash of stable's pod template at the start, without restart annotations. A different hash means that another
    * client changed stable.
@@ -322,3 +324,7 @@ export interface Plan extends Infer<typeof planSchema> {
    */
   readonly helmOwnsRoute?: true;
 }
+
+/** Returns the pods with which the new version serves all traffic, unless the load grows. */
+export const getNewVersionReplicas = (plan: Pick<Plan, 'stableReplicas' | 'releasedReplicas'>): number =>
+  Math.max(plan.stableReplicas, plan.releasedReplicas ?? 0);

@@ -40,6 +40,8 @@ export interface Spec extends ControllerSpec {
   readonly chart?: PlannedChart;
   /** The Services whose target ports the release changes together with the pods. Set once its files have been read. */
   readonly retargetedServices?: readonly string[];
+  /** The pods that the release gives stable, if that is more than it has. Set once the files have been read. */
+  readonly releasedReplicas?: number;
   readonly deployment: string;
   /** All Deployments that the `deployment` input names, if it names several. Each has a spec of its own. */
   readonly groupDeployments?: readonly string[];

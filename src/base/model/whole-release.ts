@@ -130,6 +130,15 @@ const migrationSchema = z.object({
  */
 export type PlannedMigration = Infer<typeof migrationSchema>;
 
+/** Null stands for a field that is absent. */
+const sizeFieldsSchema = z.partialRecord(
+  z.enum(['replicas', 'minReplicas', 'maxReplicas', 'minReplicaCount', 'maxReplicaCount']),
+  countSchema.nullable(),
+);
+const scaleUpSchema = z.object({ ref: releasedRefSchema, from: sizeFieldsSchema, to: sizeFieldsSchema });
+/** The fields in the `spec` of stable or of its autoscaler with which a release adds pods. */
+export type ScaleUp = Infer<typeof scaleUpSchema>;
+
 /** A Deployment, with the digest of the pod template to which a statement about it applies. */
 const deploymentVersionSchema = z.object({ name: textSchema, template: textSchema });
 export type DeploymentVersion = Infer<typeof deploymentVersionSchema>;
@@ -191,6 +200,8 @@ export const wholeReleaseSchema = z.object({
   extendedObjects: z.array(releasedRefSchema).max(MAX_OBJECT_CHANGES).exactOptional(),
   /** The Services of the canaries' Deployments whose ports change. */
   portChanges: z.array(portChangeSchema).exactOptional(),
+  /** The writes that give this Deployment the additional pods of the release. */
+  scaleUps: z.array(scaleUpSchema).max(2).exactOptional(),
   /** The workloads whose size an autoscaler sets, and which the files' `replicas` must not shrink. */
   autoscaledWorkloads: z.array(releasedRefSchema).exactOptional(),
   /** The builds that the previous version runs under moving tags. A rollback needs them. */

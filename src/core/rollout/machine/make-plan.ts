@@ -1,14 +1,15 @@
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../../base/model/default-weights.ts';
 import { hasRelativeThreshold, type MetricSpec } from '../../../base/model/metric-spec.ts';
-import type {
-  Calibration,
-  Plan,
-  PlannedAnalysis,
-  PlannedCheck,
-  PlannedStep,
-  RunInfo,
-  Timings,
+import {
+  type Calibration,
+  getNewVersionReplicas,
+  type Plan,
+  type PlannedAnalysis,
+  type PlannedCheck,
+  type PlannedStep,
+  type RunInfo,
+  type Timings,
 } from '../../../base/model/plan.ts';
 import { toReplicaSteps } from '../../../base/model/pod-share.ts';
 import { getStepBucketWaitMs } from '../../../base/model/provider-delay.ts';
@@ -113,6 +114,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
     metrics: inputs.metrics,
     fromImages: inputs.fromImages,
     stableReplicas: inputs.stableReplicas,
+    ...(spec.releasedReplicas !== undefined && { releasedReplicas: spec.releasedReplicas }),
     stableTemplateHash: inputs.stableTemplateHash,
     lockedObjectUids: inputs.lockedObjectUids,
     ...(inputs.fieldOwners !== undefined && { fieldOwners: inputs.fieldOwners }),
@@ -196,8 +198,8 @@ const planRolloutSteps = (spec: Spec, inputs: PlanInputs, report: ReportFinding)
 };
 
 const planWeightedSteps = (spec: Spec, { stableReplicas, capabilities }: PlanInputs): readonly PlannedStep[] => {
-  const countPodsForShare = (share: BasisPoints): number =>
-    Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
+  const replicas = getNewVersionReplicas({ ...spec, stableReplicas });
+  const countPodsForShare = (share: BasisPoints): number => Math.max(1, Math.ceil((share / ALL_TRAFFIC) * replicas));
   const hasHeaderRouting = spec.match !== undefined;
   // The share of the requests that `match` selects is unknown, so the canary starts with enough pods for its highest
   // weight in this rollout.
@@ -238,9 +240,9 @@ const withConfiguredCanarySize = (step: PlannedStep, { canarySize }: Spec): Plan
     : { ...step, canaryReplicas: Math.max(step.canaryReplicas, canarySize.replicas) };
 };
 
-const checkFixedCanarySize = ({ steps, stableReplicas }: Plan, report: ReportFinding): void => {
-  const lastFixedStep = steps.findLast(({ isFixedSize }) => isFixedSize);
-  const neededPods = Math.ceil(((lastFixedStep?.weight ?? 0) / ALL_TRAFFIC) * stableReplicas);
+const checkFixedCanarySize = (plan: Plan, report: ReportFinding): void => {
+  const lastFixedStep = plan.steps.findLast(({ isFixedSize }) => isFixedSize);
+  const neededPods = Math.ceil(((lastFixedStep?.weight ?? 0) / ALL_TRAFFIC) * getNewVersionReplicas(plan));
   if (lastFixedStep === undefined || neededPods <= lastFixedStep.canaryReplicas) return;
   const message = `At ${formatWeight(lastFixedStep.weight)} the canary needs ${neededPods} pods to match the load on stable's pods, and \`canary-replicas\` is ${lastFixedStep.canaryReplicas}`;
   report('canary-undersized', { where: 'canary-replicas', message, advice: 'Raise it, or use `min-canary-replicas`' });

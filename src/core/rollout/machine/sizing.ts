@@ -3,7 +3,7 @@
 // the canary is scaled to it before it gets all traffic.
 
 import { formatObjectRef } from '../../../base/kube/refs.ts';
-import type { Plan } from '../../../base/model/plan.ts';
+import { getNewVersionReplicas, type Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -41,8 +41,10 @@ const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout,
   const canary = observation?.canary?.replicas ?? 0;
   const weight = traffic.desired.canary;
   const hasGrown = stable > Math.max(getReplicasForFullLoad(plan), plan.target.hpa?.minimum ?? 0);
-  if (!hasGrown || weight === ALL_TRAFFIC || !usesOnlyPerPodMetrics(spec)) return canary;
-  return stable + Math.min(canary, Math.ceil((stable * weight) / (ALL_TRAFFIC - weight)));
+  if (hasGrown && weight < ALL_TRAFFIC && usesOnlyPerPodMetrics(spec))
+    return stable + Math.min(canary, Math.ceil((stable * weight) / (ALL_TRAFFIC - weight)));
+  // The pods that come with the release say nothing about the load.
+  return canary > (plan.releasedReplicas ?? 0) ? canary : 0;
 };
 
 const canRaiseMinReplicas = ({ phase, stage }: Rollout): boolean =>
@@ -121,9 +123,10 @@ const MAX_AUTOSCALER_WAIT_MS: Ms = 60_000;
  * Describes the wait for the autoscaler to scale stable up for the whole load. Returns null once stable has enough
  * pods, or once the wait has timed out.
  */
-export const describeStableAutoscalerWait = ({ plan, observation, stage }: Rollout, now: Ms): string | null => {
+export const describeStableAutoscalerWait = (rollout: Rollout, now: Ms): string | null => {
+  const { plan, observation, stage, promotion } = rollout;
   const replicas = observation?.stable?.replicas ?? 0;
-  const neededReplicas = getReplicasForFullLoad(plan);
+  const neededReplicas = Math.max(getReplicasForFullLoad(plan), promotion.isUndoing ? 0 : getNewVersionReplicas(plan));
   const isWithinTimeout = now - stage.since < Math.min(MAX_AUTOSCALER_WAIT_MS, plan.timings.readyTimeoutMs / 2);
   const isRaised = neededReplicas > plan.stableReplicas;
   return isRaised && replicas < neededReplicas && isWithinTimeout

@@ -11,7 +11,7 @@ import {
 } from '../../../base/kube/pod-resources.ts';
 import { getPodSpec } from '../../../base/kube/pods.ts';
 import type { PeakResources } from '../../../base/model/outcome.ts';
-import type { Plan } from '../../../base/model/plan.ts';
+import { getNewVersionReplicas, type Plan } from '../../../base/model/plan.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { buildDryRunPod } from './canary/copy.ts';
 import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
@@ -39,47 +39,46 @@ export const getCanaryPodSpec = (cache: ObjectCache, target: Target, stable: Dep
  * Returns the canary's largest replica count. This is at least stable's size if the canary takes all traffic before
  * stable is updated.
  */
-export const computeMaxCanaryReplicas = ({ capabilities, promoteAt, stableReplicas, steps }: Plan): number =>
+export const computeMaxCanaryReplicas = (plan: Plan): number =>
   Math.max(
-    capabilities.supportsAllTraffic && promoteAt === 'all-traffic' ? stableReplicas : 0,
-    ...steps.map(({ canaryReplicas }) => canaryReplicas),
+    plan.capabilities.supportsAllTraffic && plan.promoteAt === 'all-traffic' ? getNewVersionReplicas(plan) : 0,
+    ...plan.steps.map(({ canaryReplicas }) => canaryReplicas),
   );
 
-const clampNegativeResourceAmounts = (amounts: ResourceAmounts): ResourceAmounts =>
-  new Map([...amounts].map(([name, amount]) => [name, Math.max(0, amount)]));
-
 /**
- * Computes the rollout's peak pod count and resource requests. Adds up stable at its initial size, the largest canary,
+ * Computes the rollout's peak pod count and resource requests. Adds up stable at its largest size, the largest canary,
  * any preview pod and stable's `maxSurge`. Returns null if stable does not exist.
  */
 export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | null => {
   const stable = findVersionDeployment(cache, plan.target, 'stable');
   if (stable === null) return null;
-  const { surge } = resolveUpdateLimits({ ...stable, replicas: plan.stableReplicas });
+  const replicas = getNewVersionReplicas(plan);
+  const { surge } = resolveUpdateLimits({ ...stable, replicas });
   const stablePod = computePodResources(
     getPodSpec({ spec: listVersionPods(cache, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
   );
   const perPodResources = computePodResources(getCanaryPodSpec(cache, plan.target, stable));
   const addedCanaryPods = Math.max(0, computeMaxCanaryReplicas(plan) - (plan.target.existingCanary?.replicas ?? 0));
   const previewPods = plan.target.preview?.pod == null ? 0 : 1;
-  const addedPods = addedCanaryPods + previewPods + surge;
-  const computeAddedResources = (part: keyof PodResources): ResourceAmounts => {
-    const growth = clampNegativeResourceAmounts(
-      addResourceAmounts(perPodResources[part], multiplyResourceAmounts(stablePod[part], -1)),
+  const computeStablePeak = (part: keyof PodResources): ResourceAmounts =>
+    maxResourceAmounts(
+      multiplyResourceAmounts(stablePod[part], plan.stableReplicas),
+      multiplyResourceAmounts(perPodResources[part], replicas),
     );
-    return addResourceAmounts(
-      multiplyResourceAmounts(perPodResources[part], addedPods),
-      multiplyResourceAmounts(growth, plan.stableReplicas),
+  const computeAddedResources = (part: keyof PodResources): ResourceAmounts =>
+    addResourceAmounts(
+      multiplyResourceAmounts(perPodResources[part], addedCanaryPods + previewPods + surge),
+      addResourceAmounts(computeStablePeak(part), multiplyResourceAmounts(stablePod[part], -plan.stableReplicas)),
     );
-  };
+  const otherPods = computeMaxCanaryReplicas(plan) + previewPods + surge;
   return {
-    podCount: plan.stableReplicas + computeMaxCanaryReplicas(plan) + previewPods + surge,
+    podCount: replicas + otherPods,
     requests: addResourceAmounts(
-      multiplyResourceAmounts(perPodResources.requests, computeMaxCanaryReplicas(plan) + previewPods + surge),
-      multiplyResourceAmounts(maxResourceAmounts(stablePod.requests, perPodResources.requests), plan.stableReplicas),
+      multiplyResourceAmounts(perPodResources.requests, otherPods),
+      computeStablePeak('requests'),
     ),
     addedDemand: {
-      podCount: addedPods,
+      podCount: addedCanaryPods + previewPods + surge + replicas - plan.stableReplicas,
       requests: computeAddedResources('requests'),
       limits: computeAddedResources('limits'),
     },

@@ -5,19 +5,14 @@ import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import type { Deployment } from '../../../base/kube/deployment.ts';
 import { buildAnnotationPointer } from '../../../base/kube/json-patch.ts';
-import {
-  findControllerOwnerRef,
-  getApiGroup,
-  HPA_KIND,
-  type KubeObject,
-  SCALED_OBJECT,
-} from '../../../base/kube/objects.ts';
+import { findControllerOwnerRef, HPA_KIND, type KubeObject, SCALED_OBJECT } from '../../../base/kube/objects.ts';
 import { createObjectRef } from '../../../base/kube/refs.ts';
 import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
 import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
+import { autoscalerTargetsDeployment } from '../../../base/kube/workloads.ts';
 import type { CopiedResource, PinnedAutoscaler, Target } from '../../../base/model/target.ts';
 import { MAX_REPLICAS_PATH, MIN_REPLICAS_PATH } from '../../../base/model/target.ts';
-import { asRecord, asString, omitKeys, toJson } from '../../../base/util/shape.ts';
+import { asRecord, omitKeys, toJson } from '../../../base/util/shape.ts';
 import { type Discovery, isCreatedByThisRollout } from './read/discovery.ts';
 
 export interface AutoscalingPlan extends Pick<Target, 'hpa'> {
@@ -36,20 +31,6 @@ const KEDA_PAUSED_REPLICAS_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 const HPA_V1_ANNOTATION_PREFIX = 'autoscaling.alpha.kubernetes.io/';
 
 const NO_AUTOSCALING: AutoscalingPlan = { autoscaler: null, copiedResources: [] };
-
-/**
- * The API groups that Deployments have belonged to. The HPA controller finds its target by group and kind, and ignores
- * the version.
- */
-const DEPLOYMENT_API_GROUPS = ['apps', 'extensions', ''];
-
-const autoscalerTargetsDeployment = (autoscaler: KubeObject, deployment: string): boolean => {
-  const target = asRecord(asRecord(autoscaler['spec'])['scaleTargetRef']);
-  const group = getApiGroup({ apiVersion: asString(target['apiVersion']) ?? '' });
-  // In a KEDA ScaledObject, `scaleTargetRef.kind` defaults to Deployment.
-  const kind = asString(target['kind']) ?? 'Deployment';
-  return kind === 'Deployment' && target['name'] === deployment && DEPLOYMENT_API_GROUPS.includes(group);
-};
 
 export type DiscoveredAutoscaler = {
   readonly kind: 'ScaledObject' | 'HorizontalPodAutoscaler';

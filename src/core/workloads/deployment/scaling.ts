@@ -9,7 +9,7 @@ import { formatObjectRef, type ReadRef } from '../../../base/kube/refs.ts';
 import type { StageProgress } from '../../../base/model/observation.ts';
 import type { PinnedAutoscaler, Target } from '../../../base/model/target.ts';
 import { MAX_REPLICAS_PATH, MIN_REPLICAS_PATH } from '../../../base/model/target.ts';
-import { toCanonicalJson, toJson } from '../../../base/util/shape.ts';
+import { asRecord, toCanonicalJson, toJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import { buildJsonPatchWithLockTest, createPending, type PlannedRequests, PROGRESS_DONE } from '../base/requests.ts';
 
@@ -153,10 +153,13 @@ export const planAutoscalerRestore = (
 };
 
 /** Describes the autoscaler fields that were not restored because someone else changed them. */
-export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
+export const describeExternalAutoscalerChanges = (cache: ObjectCache, target: Target): readonly string[] => {
+  const { autoscaler, wholeRelease } = target;
   const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null) return [];
+  const releasedSizes = asRecord(wholeRelease?.scaleUps?.find(({ ref }) => ref.kind === autoscaler.ref.kind)?.to);
   return readOverriddenFields(object, autoscaler)
+    .filter(({ path, current }) => current !== releasedSizes[getFieldNameFromPointer(path)])
     .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.originalValue))
     .map(
       ({ path, current, originalValue, pinnedValue }) =>

@@ -5,6 +5,7 @@ import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { listContainersAndSidecars, listObjectItems } from '../../../base/kube/pods.ts';
 import { formatObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/selecting.ts';
+import { getNewVersionReplicas } from '../../../base/model/plan.ts';
 import type { Target } from '../../../base/model/target.ts';
 import {
   buildCanaryPodLabels,
@@ -102,7 +103,7 @@ const checkAntiAffinityNodeCount = ({ cache, target, plan }: CheckContext, repor
   const { unavailable, surge } = resolveUpdateLimits(stable);
   const surgePods = unavailable > 0 ? 0 : surge;
   const requiredNodes =
-    antiAffinityScope === 'all' ? demand.podCount - surge + surgePods : plan.stableReplicas + surgePods;
+    antiAffinityScope === 'all' ? demand.podCount - surge + surgePods : getNewVersionReplicas(plan) + surgePods;
   const pod = getCanaryPodSpec(cache, target, stable);
   const eligibleNodes = selectEligibleNodes(cache.list(ALL_NODES), pod).length;
   if (eligibleNodes >= requiredNodes) return;

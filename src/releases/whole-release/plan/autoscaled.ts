@@ -1,7 +1,7 @@
 // Finds the workloads of a release whose `replicas` would undo an autoscaler.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { HPA_KIND, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import { HPA_KIND, type KubeObject, readLastAppliedConfig, SCALED_OBJECT } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import { isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
 import { asRecord } from '../../../base/util/shape.ts';
@@ -41,10 +41,18 @@ export const findAutoscaledWorkloads = async (
     [{ kind, name: metadata.name }, ...(metadata.ownerReferences ?? [])].some((object) =>
       deleted.some((ref) => ref.kind === object.kind && ref.name === object.name),
     );
-  const targets = autoscalers.value
-    .filter((autoscaler) => !isDeleted(autoscaler))
-    .map(({ spec }) => asRecord(asRecord(spec)['scaleTargetRef']));
-  return ok(candidates.filter(({ ref }) => targets.some(({ kind, name }) => kind === ref.kind && name === ref.name)));
+  // The release's own autoscalers count even if they are new, or if KEDA is paused and so has no HPA.
+  const releasedAutoscalers = items
+    .filter(({ ref }) => [HPA_KIND.kind, SCALED_OBJECT.kind].includes(ref.kind) && ref.namespace === namespace)
+    .map(({ afterRelease }) => afterRelease);
+  const targets = [...autoscalers.value.filter((autoscaler) => !isDeleted(autoscaler)), ...releasedAutoscalers].map(
+    ({ spec }) => asRecord(asRecord(spec)['scaleTargetRef']),
+  );
+  return ok(
+    candidates.filter(({ ref }) =>
+      targets.some(({ kind = 'Deployment', name }) => kind === ref.kind && name === ref.name),
+    ),
+  );
 };
 
 export const withAutoscaledSize = (item: PlannedObject): PlannedObject => {

@@ -32,6 +32,7 @@ import { withoutServerSetFields } from '../objects/merge.ts';
 import type { PlanningContext } from './planning.ts';
 import { withEarlyNetworkPolicies } from './prerequisites.ts';
 import type { PlannedCanary, WholeReleasePlan } from './release-plan.ts';
+import { findReleasedReplicas, listScaleUps } from './scale-ups.ts';
 import { listPortChanges, removesRouteBackend } from './service-ports.ts';
 
 /**
@@ -87,13 +88,19 @@ const addHelmChartToRolloutSpec = (
 export const toRolloutSpec = (
   planning: PlanningContext,
   releasePlan: WholeReleasePlan,
-  { stable, stableAfterRelease, restartsStable }: PlannedCanary,
+  canary: PlannedCanary,
 ): Spec | null => {
+  const { stable, stableAfterRelease, restartsStable } = canary;
   const { rolloutId, namespace } = planning;
   const retargetedServices = listPortChanges(releasePlan.items, stable)
     .filter((change) => listTargetPortMoves(change).length > 0)
     .map(({ service }) => service);
-  const spec = { ...addHelmChartToRolloutSpec(planning, releasePlan), retargetedServices };
+  const releasedReplicas = findReleasedReplicas(releasePlan, canary);
+  const spec = {
+    ...addHelmChartToRolloutSpec(planning, releasePlan),
+    retargetedServices,
+    ...(releasedReplicas !== null && { releasedReplicas }),
+  };
   const { plan } = releasePlan;
   if (stableAfterRelease === null) {
     const images = selectImagesForStable(planning, releasePlan);
@@ -195,6 +202,7 @@ const buildMemberWholeReleasePlan = (
   const { plan, items, canaries } = releasePlan;
   const canary = canaries.find(({ ref }) => ref.name === member.plan.target.deployment);
   const portChanges = canary === undefined ? [] : listPortChanges(items, canary.stable);
+  const scaleUps = canary === undefined ? [] : listScaleUps(releasePlan, canary);
   const runsHelmLast = members.some(
     ({ plan: { helmOwnsRoute, target } }) =>
       helmOwnsRoute || canaries.some(({ stable }) => removesRouteBackend(releasePlan, target, stable)),
@@ -205,6 +213,7 @@ const buildMemberWholeReleasePlan = (
   const ownFields: Partial<PlannedWholeRelease> = {
     ...(canary?.restartsStable && { restartsStable: true }),
     ...(portChanges.length > 0 && { portChanges }),
+    ...(scaleUps.length > 0 && { scaleUps }),
     ...(plan.helm && runsHelmLast && { helm: { ...plan.helm, runsLast: true, ...(movesPort && { movesPort }) } }),
   };
   if (member === members[0]) return { ...plan, ...ownFields };

@@ -39,13 +39,13 @@ const reduceToImages = (workload: KubeObject): KubeObject => {
 
 const buildEntry = async (
   context: TaskContext,
-  { ref, predictResult }: UpcomingWrite,
+  { ref, predictResult, toOriginal }: UpcomingWrite,
 ): Promise<TaskInput<ReplacedObject>> => {
   const live = predictResult === 'created' ? ok(null) : await readLiveObject(context, ref);
   if (!live.ok) return live;
   if (live.value === null || predictResult === 'created') return ok({ ref, before: null, after: null });
   const toContent = context.plan.via === 'followers' ? reduceToImages : toRecordedContent;
-  const before = toContent(live.value);
+  const before = toContent(toOriginal?.(live.value) ?? live.value);
   if (predictResult === 'deleted') return ok({ ref, before, after: null });
   const next = await predictResult(withoutAddedEntries(live.value));
   if (!next.ok) {

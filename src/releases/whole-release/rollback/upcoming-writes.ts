@@ -6,7 +6,7 @@ import { withLiveRestartMarkers } from '../../../base/kube/restarts.ts';
 import { getWorkloadPodTemplate, withWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
 import type { Target } from '../../../base/model/target.ts';
-import type { ConfigCopy, ObjectChange } from '../../../base/model/whole-release.ts';
+import type { ConfigCopy, ObjectChange, ScaleUp } from '../../../base/model/whole-release.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
 import { withRetargetedPorts } from '../tasks/before-stable.ts';
@@ -17,6 +17,7 @@ import { predictHookContent } from '../tasks/migrations.ts';
 import { loadNextVersion } from '../tasks/next-version.ts';
 import { loadChangedVersion } from '../tasks/objects.ts';
 import type { TaskInput } from '../tasks/result.ts';
+import { withOriginalSize, withReleasedSize } from '../tasks/scale-up.ts';
 import type { TaskContext } from '../tasks/task.ts';
 
 /** A write that the release is about to make. */
@@ -24,6 +25,8 @@ export interface UpcomingWrite {
   readonly ref: ObjectRef;
   /** Returns the object as it will be. Null means that it stays as it is. */
   readonly predictResult: 'created' | 'deleted' | ((live: KubeObject) => Promise<TaskInput<KubeObject | null>>);
+  /** Returns the object without a temporary change of the rollout, which a rollback must not bring back. */
+  readonly toOriginal?: (live: KubeObject) => KubeObject;
 }
 
 /** Returns stable with the version that the canary has tested. */
@@ -85,6 +88,12 @@ export const listPromotionWrites = (
   }
   return writes;
 };
+
+export const toScaleUpWrite = (scaleUp: ScaleUp): UpcomingWrite => ({
+  ref: scaleUp.ref,
+  predictResult: async (live) => ok(withReleasedSize(live, scaleUp)),
+  toOriginal: (live) => withOriginalSize(live, scaleUp),
+});
 
 export const listChangeWrites = (context: TaskContext, changes: readonly ObjectChange[]): readonly UpcomingWrite[] =>
   changes.map((change) => {

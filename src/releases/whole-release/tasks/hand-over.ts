@@ -59,6 +59,7 @@ const listWrittenObjects = (
     refs.push({ ...stable, name: target.deployment });
     for (const { service } of target.wholeRelease?.portChanges ?? [])
       refs.push(createObjectRef(SERVICE, stable.namespace, service));
+    for (const { ref } of target.wholeRelease?.scaleUps ?? []) refs.push(ref);
   }
   for (const { ref, action, when } of plan.changes) {
     const isAppliedAfterPromotion = !isRolledBack && (plan.helm === undefined || action === 'restart');

@@ -9,6 +9,7 @@ import {
   isHelmPlannedLast,
   type ObjectChange,
   type PlannedMigration,
+  type ScaleUp,
   type WholeReleaseProgress,
   type WholeReleaseStep,
 } from '../../../base/model/whole-release.ts';
@@ -18,6 +19,7 @@ import {
   listHookWrites,
   listPromotionWrites,
   listTestedHookWrites,
+  toScaleUpWrite,
 } from '../rollback/upcoming-writes.ts';
 import { buildRetargetServiceTask, buildSetChartStrategyTask } from './before-stable.ts';
 import { buildConfigBackupRef, buildRevertChartConfigTask, listPromoteChartConfigTasks } from './chart-config.ts';
@@ -50,6 +52,7 @@ import {
 } from './release-files.ts';
 import { buildWriteReleaseRecordTask } from './release-record.ts';
 import { createTaskFailure, type Task, undoingOnFailure } from './result.ts';
+import { buildRevertScaleUpTask, buildScaleUpTask, listScaleUpsOfStable } from './scale-up.ts';
 import { buildTaskKey, type TaskContext } from './task.ts';
 
 const listChangesInPhases = (
@@ -90,6 +93,10 @@ const listOwnPortChanges = ({ plan, memberPlans }: TaskContext): readonly PortCh
   plan.helm === undefined || isHelmPlannedLast(plan)
     ? memberPlans.flatMap(({ target }) => target.wholeRelease?.portChanges ?? [])
     : [];
+
+/** Lists the sizes that the action raises itself. Helm raises them if it writes stable. */
+const listOwnScaleUps = ({ plan, memberPlans }: TaskContext): readonly ScaleUp[] =>
+  plan.helm === undefined || isHelmPlannedLast(plan) ? memberPlans.flatMap(listScaleUpsOfStable) : [];
 
 /** Lists the chart's config that the action promotes itself. */
 const listOwnChartConfig = (context: TaskContext): readonly ConfigCopy[] =>
@@ -151,22 +158,26 @@ const listPromoteTasks = (context: TaskContext, { startTimes }: WholeReleaseProg
   const copies = listCanaryConfigCopies(context);
   const writes = [...listTestedHookWrites(context, copies)];
   if (writesStable) writes.push(...listPromotionWrites(context, copies, listOwnPortChanges(context)));
+  writes.push(...listOwnScaleUps(context).map(toScaleUpWrite));
   const tasks = [
     ...listSaveReplacedObjectsTasks(context, 'promote', writes),
     ...(runsHelmLast ? listStableRefs(context).map((ref) => buildSetChartStrategyTask(context, ref)) : []),
     ...listPromoteConfigTasks(context),
     ...listOwnPortChanges(context).map((change) => buildRetargetServiceTask(context, change, 'promote')),
+    ...listOwnScaleUps(context).map((scaleUp) => buildScaleUpTask(context, scaleUp)),
   ].map(undoingOnFailure);
   return runsHelmLast ? tasks : [...tasks, ...listHelmTasks(context)];
 };
 
 const listRevertTasks = (context: TaskContext, { finishedTasks }: WholeReleaseProgress): readonly Task[] => {
   const portTasks = listOwnPortChanges(context).map((change) => buildRetargetServiceTask(context, change, 'revert'));
+  const sizeTasks = listOwnScaleUps(context).map((scaleUp) => buildRevertScaleUpTask(context, scaleUp));
   if (context.plan.helm !== undefined)
     return [
       ...listOwnChartConfig(context).map((copy) => buildRevertChartConfigTask(context, copy)),
       ...portTasks,
       buildHelmRevertTask(context, context.plan.helm),
+      ...sizeTasks,
     ];
   const configTasks = listCanaryConfigCopies(context).map((copy) => {
     const wasPromoted = finishedTasks.includes(
@@ -174,7 +185,7 @@ const listRevertTasks = (context: TaskContext, { finishedTasks }: WholeReleasePr
     );
     return buildRevertConfigTask(context, copy, wasPromoted);
   });
-  return [...configTasks, ...portTasks];
+  return [...configTasks, ...portTasks, ...sizeTasks];
 };
 
 /**

@@ -1,3 +1,4 @@
+import { getNewVersionReplicas } from '../../../../base/model/plan.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { countServingPods, isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
@@ -21,7 +22,7 @@ export const isStableDeployedByUser = ({ plan, control }: Rollout): boolean =>
 
 /** Returns the number of canary pods that are needed to serve all traffic. */
 export const getFullCanarySize = ({ plan, observation }: Rollout): number =>
-  Math.max(getReplicasForFullLoad(plan), observation?.stable?.ready ?? 0);
+  Math.max(getReplicasForFullLoad(plan), getNewVersionReplicas(plan), observation?.stable?.ready ?? 0);
 
 const countReadyCanaryPods = ({ observation }: Rollout): number => countServingPods(observation?.canary);
 const countReadyStablePods = ({ observation }: Rollout): number => observation?.stable?.ready ?? 0;

@@ -1,5 +1,5 @@
 import { hasMatchStep } from '../../../../base/model/matched-users.ts';
-import type { PlannedStep } from '../../../../base/model/plan.ts';
+import { getNewVersionReplicas, type PlannedStep } from '../../../../base/model/plan.ts';
 import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
 import { isSplitByRouter, isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
@@ -54,7 +54,7 @@ const PRESCALE_LEAD_MS: Ms = 30_000;
  * promotion.
  */
 const needsMorePodsThanPreviousStep = ({ plan }: Rollout, step: number): boolean =>
-  (plan.steps[step]?.canaryReplicas ?? plan.stableReplicas) > (plan.steps[step - 1]?.canaryReplicas ?? 0);
+  (plan.steps[step]?.canaryReplicas ?? getNewVersionReplicas(plan)) > (plan.steps[step - 1]?.canaryReplicas ?? 0);
 
 /**
  * True if the weight is about to rise. The current step must be nearly over, need no approval, have no suspicious

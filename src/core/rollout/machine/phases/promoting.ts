@@ -1,4 +1,4 @@
-import type { Plan } from '../../../../base/model/plan.ts';
+import { getNewVersionReplicas, type Plan } from '../../../../base/model/plan.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad, isStableUpdatedUnderTraffic } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
@@ -34,8 +34,8 @@ const buildRevertStableStage = ({ plan }: Rollout): WorkloadStage => ({
 
 // The timeout for stable's rolling update grows with its replicas, because the update may start its pods one at a time.
 // The canary serves all users meanwhile, and the Deployment's own progress deadline detects a stuck update.
-const getRollingUpdateTimeoutMs = ({ timings, stableReplicas }: Plan): Ms =>
-  timings.readyTimeoutMs * Math.max(1, stableReplicas);
+const getRollingUpdateTimeoutMs = (plan: Plan): Ms =>
+  plan.timings.readyTimeoutMs * Math.max(1, getNewVersionReplicas(plan));
 
 const HELM_ROLLBACK_MS: Ms = 10 * 60_000;
 
