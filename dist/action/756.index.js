@@ -4801,8 +4801,8 @@ const convertAllReleases = (migrationSources, request) => {
 
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
-// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 168 modules
-var compose = __webpack_require__(8109);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 169 modules
+var compose = __webpack_require__(92155);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/configure.js
 var configure = __webpack_require__(4645);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/early-warnings.js
