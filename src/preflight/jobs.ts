@@ -1,5 +1,6 @@
 // Validates the Jobs in `checks`.
 
+import { sendStrictDryRun } from '../base/calls/strict-dry-run.ts';
 import { withoutAllowedWarnings } from '../base/findings/allow.ts';
 import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { asBuiltInKind } from '../base/kube/built-in.ts';
@@ -107,7 +108,9 @@ const dryRunCheckJob = async (
   report: ReportFinding,
 ): Promise<void> => {
   const options = { dryRun: true, signal: cancelSignal };
-  const jobResponse = await cluster.send(creation, options);
+  // Only the pod template is checked, because the action gives the Job a field that old API servers drop.
+  const fields = { spec: { template: getJobPodTemplate(creation) } };
+  const jobResponse = await sendStrictDryRun(cluster, creation, fields, cancelSignal);
   if (jobResponse.kind !== 'ok') {
     const jobFinding = toApiErrorFinding(jobResponse, file, cluster.server);
     return report(jobFinding.rule, jobFinding);
