@@ -3,7 +3,7 @@
 
 import { parseDeployment } from '../../base/kube/deployment.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../base/kube/managed.ts';
-import { DEPLOYMENT, POD, SERVICE, type WriteRequest } from '../../base/kube/objects.ts';
+import { DEPLOYMENT, type KubeObject, POD, SERVICE, type WriteRequest } from '../../base/kube/objects.ts';
 import { createListRef, createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
 import { asStringMap, getServiceSelector, type Labels, listSelectorKeys } from '../../base/kube/selecting.ts';
 import { buildLabelsForCanaryObject } from '../../base/kube/tracking.ts';
@@ -32,21 +32,23 @@ interface StableLabels {
   readonly forPods: Labels;
 }
 
-/** Returns null if stable or the Services cannot be read. */
+/** Returns null if stable or the Services cannot be read. `plannedStable` stands for a stable that does not exist yet. */
 const readStableLabels = async (
   cluster: Cluster,
   ref: ObjectRef,
+  plannedStable: KubeObject | null,
   signal: AbortSignal,
 ): Promise<StableLabels | null> => {
-  const [stable, services] = await Promise.all([
+  const [liveStable, services] = await Promise.all([
     cluster.read(ref, signal),
     cluster.list(createListRef(SERVICE, ref.namespace), signal),
   ]);
-  if (stable.kind !== 'ok' || services.kind !== 'ok') return null;
-  const { labels: podLabels, selector } = parseDeployment(stable.value);
-  const { metadata } = stable.value;
+  const stable = liveStable.kind === 'ok' ? liveStable.value : plannedStable;
+  if (stable === null || services.kind !== 'ok') return null;
+  const { labels: podLabels, selector } = parseDeployment(stable);
+  const { metadata } = stable;
   const labels = { ...podLabels, ...metadata.labels };
-  const forObjects = buildLabelsForCanaryObject({ ...stable.value, metadata: { ...metadata, labels } });
+  const forObjects = buildLabelsForCanaryObject({ ...stable, metadata: { ...metadata, labels } });
   // With stable's value in a label that they select by, Services would send users to the action's pod.
   const selectors = [selector, ...services.value.flatMap((service) => getServiceSelector(service) ?? [])];
   const forPods = { ...forObjects };
@@ -56,7 +58,7 @@ const readStableLabels = async (
 
 const withStableLabels = (request: WriteRequest, { forObjects, forPods }: StableLabels): WriteRequest => {
   const object = withDefaultLabels(request.body, request.ref.kind === POD.kind ? forPods : forObjects);
-  if (request.ref.kind !== 'Job') return { ...request, body: toJson(object) };
+  if (request.ref.kind !== 'Job' || request.verb !== 'create') return { ...request, body: toJson(object) };
   const spec = asRecord(object['spec']);
   const template = withDefaultLabels(spec['template'], forPods);
   return { ...request, body: toJson({ ...object, spec: { ...spec, template } }) };
@@ -87,16 +89,19 @@ export const withPolicyLabels = <Client extends Cluster>(
   deployment: string | null,
   getStableRef: (namespace: string, name: string) => ObjectRef,
 ): Client => {
+  // In a first release, stable's labels are known only from the dry run that creates it.
+  let plannedStable: KubeObject | null = null;
   const sendWithPolicyLabels: Cluster['send'] = async (request, options) => {
-    if (request.verb !== 'create' || !OWN_KINDS.includes(request.ref.kind) || !isOwnObject(request.body))
-      return cluster.send(request, options);
-    const result = (await isPodOfJobDenied(cluster, request, options.signal))
-      ? null
-      : await cluster.send(request, options);
+    const { verb, ref, body } = request;
+    if (verb === 'create' && ref.kind === DEPLOYMENT.kind && ref.name === deployment)
+      plannedStable = body as KubeObject;
+    if (!OWN_KINDS.includes(ref.kind) || !isOwnObject(body)) return cluster.send(request, options);
+    const isDenied = await isPodOfJobDenied(cluster, request, options.signal);
+    const result = isDenied ? null : await cluster.send(request, options);
     if (result !== null && !isDeniedByPolicy(result)) return result;
     const name = findOwningDeployment(request) ?? deployment;
-    const labels =
-      name === null ? null : await readStableLabels(cluster, getStableRef(request.ref.namespace, name), options.signal);
+    const stableRef = name === null ? null : getStableRef(ref.namespace, name);
+    const labels = stableRef && (await readStableLabels(cluster, stableRef, plannedStable, options.signal));
     if (labels === null) return result ?? cluster.send(request, options);
     return cluster.send(withStableLabels(request, labels), options);
   };

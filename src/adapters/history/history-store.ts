@@ -40,15 +40,16 @@ const buildSaveRequest = (
   const data: Record<string, string | null> = { [record.id]: JSON.stringify(record) };
   const { apiVersion, kind, metadata: owner } = stable;
   const ownerReferences = [{ apiVersion, kind, name: owner.name, uid: owner.uid ?? '' }];
+  // The labels mark a patch as the action's own too, so that it gets more of them if a newer policy demands that.
+  const labels = { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE, [HISTORY_LABEL]: 'true' };
   if (existing === null) {
-    const labels = { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE, [HISTORY_LABEL]: 'true' };
     const metadata = { name: ref.name, namespace: ref.namespace, labels, ownerReferences };
     const body = { apiVersion: ref.apiVersion, kind: ref.kind, metadata, data };
     return { verb: 'create', ref, contentType: 'application/json', body };
   }
   const otherRecords = parseReleaseRecords(existing).filter(({ id }) => id !== record.id);
   for (const { id } of otherRecords.toSorted(compareNewestFirst).slice(MAX_HISTORY_LENGTH - 1)) data[id] = null;
-  const body = { metadata: { ownerReferences }, data };
+  const body = { metadata: { labels, ownerReferences }, data };
   return { verb: 'patch', ref, contentType: 'application/merge-patch+json', body };
 };
 

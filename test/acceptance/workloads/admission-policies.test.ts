@@ -4,8 +4,10 @@ import { describe, expect, test } from 'vitest';
 import { type KubeObject, type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
 import { ApiError } from '../../sandbox/cluster/status.ts';
 import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
+import { buildRoutedService } from '../../sandbox/manifests.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
 import { expectCleanedUp, expectRejected, GOOD_IMAGE, inShop, type Shop } from '../harness/shop.ts';
+import { inTeam } from '../harness/team.ts';
 import { setUpWatchdogAccount } from '../harness/watchdog-account.ts';
 
 const deny = (text: string): never => {
@@ -57,6 +59,29 @@ describe('a policy that demands labels', () => {
     }),
   );
 
+  test(
+    'gets them on a history that is older than the policy',
+    inShop({}, async (shop) => {
+      patchClusterObject(shop.cluster, shop.object('Deployment', 'checkout'), { metadata: { labels: { team: 'a' } } });
+      await shop.release();
+      demandLabels(shop, ['ConfigMap'], ['team']);
+
+      expectStatus(await shop.release({ image: `${GOOD_IMAGE}-2` }), 'promoted', 'completed', 0);
+      expect(Object.keys(shop.object('ConfigMap', 'canary-history-checkout')['data'] as object)).toHaveLength(2);
+    }),
+  );
+
+  test('gets them in a first release, from the Deployment that it creates', () =>
+    inTeam(
+      { tool: 'apply', inputs: { deployment: 'web' }, installed: buildRoutedService('api', '1') },
+      async (team) => {
+        demandLabels(team, ['ConfigMap', 'Lease'], ['app']);
+
+        expect((await team.deploy(buildRoutedService('web', '1'))).code).toBe(0);
+        expect(team.readTags('web')).toEqual(['1']);
+      },
+    ));
+
   test.for(['run', 'plan'])('rejects `%s` before any write if stable lacks the label too', (command) =>
     inShop({}, async (shop) => {
       demandLabels(shop, ['ConfigMap'], ['cost-centre']);
@@ -88,7 +113,7 @@ describe('a webhook that rewrites images', () => {
       const release = await shop.release();
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.result.rollout?.toImages).toEqual([rewrite(GOOD_IMAGE)]);
+      expect(release.result.rollout).toMatchObject({ toImages: [rewrite(GOOD_IMAGE)] });
       expect((await shop.release()).outputs['status']).toBe('unchanged');
     })(),
   );
