@@ -115,3 +115,11 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
       expect(readSpec(team, 'Deployment')['replicas']).toBe(2);
     }));
 });
+
+test('a chart that replaces its HPA with more `replicas` is not held to the old `maxReplicas`', () =>
+  inTeam({ tool: 'helm', inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
+    const { release, sizes } = await recordSizesAtFullLoad(team, team.deploy(withReplicas('2', 6)));
+
+    expectStatus(release, 'promoted', 'completed', 0);
+    expect(sizes).toEqual(['1: 2', '2: 6']);
+  }));

@@ -60,11 +60,10 @@ export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | 
   const perPodResources = computePodResources(getCanaryPodSpec(cache, plan.target, stable));
   const addedCanaryPods = Math.max(0, computeMaxCanaryReplicas(plan) - (plan.target.existingCanary?.replicas ?? 0));
   const previewPods = plan.target.preview?.pod == null ? 0 : 1;
+  // The Deployment controller scales the old ReplicaSet up before it starts the rolling update (kubernetes,
+  // `syncDeployment` in pkg/controller/deployment), so the added pods may be of either version.
   const computeStablePeak = (part: keyof PodResources): ResourceAmounts =>
-    maxResourceAmounts(
-      multiplyResourceAmounts(stablePod[part], plan.stableReplicas),
-      multiplyResourceAmounts(perPodResources[part], replicas),
-    );
+    multiplyResourceAmounts(maxResourceAmounts(stablePod[part], perPodResources[part]), replicas);
   const computeAddedResources = (part: keyof PodResources): ResourceAmounts =>
     addResourceAmounts(
       multiplyResourceAmounts(perPodResources[part], addedCanaryPods + previewPods + surge),

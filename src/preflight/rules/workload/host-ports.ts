@@ -100,10 +100,10 @@ const checkAntiAffinityNodeCount = ({ cache, target, plan }: CheckContext, repor
   const demand = computePeakDemand(cache, plan);
   const antiAffinityScope = detectAntiAffinityScope(cache, target);
   if (stable === null || demand === null || antiAffinityScope === null) return;
-  const { unavailable, surge } = resolveUpdateLimits(stable);
+  const replicas = getNewVersionReplicas(plan);
+  const { unavailable, surge } = resolveUpdateLimits({ ...stable, replicas });
   const surgePods = unavailable > 0 ? 0 : surge;
-  const requiredNodes =
-    antiAffinityScope === 'all' ? demand.podCount - surge + surgePods : getNewVersionReplicas(plan) + surgePods;
+  const requiredNodes = antiAffinityScope === 'all' ? demand.podCount - surge + surgePods : replicas + surgePods;
   const pod = getCanaryPodSpec(cache, target, stable);
   const eligibleNodes = selectEligibleNodes(cache.list(ALL_NODES), pod).length;
   if (eligibleNodes >= requiredNodes) return;

@@ -202,7 +202,7 @@ const buildMemberWholeReleasePlan = (
   const { plan, items, canaries } = releasePlan;
   const canary = canaries.find(({ ref }) => ref.name === member.plan.target.deployment);
   const portChanges = canary === undefined ? [] : listPortChanges(items, canary.stable);
-  const scaleUps = canary === undefined ? [] : listScaleUps(releasePlan, canary);
+  const scaleUps = canary === undefined ? [] : listScaleUps(releasePlan, canary, member.cache);
   const runsHelmLast = members.some(
     ({ plan: { helmOwnsRoute, target } }) =>
       helmOwnsRoute || canaries.some(({ stable }) => removesRouteBackend(releasePlan, target, stable)),

@@ -1,7 +1,14 @@
 // Finds the pods that a release adds to a Deployment, with `replicas` or with the minimum of its autoscaler. A version
 // with smaller or busier pods needs them before it serves every user.
 
-import { HPA_KIND, type KubeObject, SCALED_OBJECT } from '../../../base/kube/objects.ts';
+import {
+  findControllerOwnerRef,
+  HPA_KIND,
+  type KubeObject,
+  type ObjectCache,
+  SCALED_OBJECT,
+} from '../../../base/kube/objects.ts';
+import { createListRef, createObjectRef } from '../../../base/kube/refs.ts';
 import { autoscalerTargetsDeployment } from '../../../base/kube/workloads.ts';
 import type { ScaleUp } from '../../../base/model/whole-release.ts';
 import { asCount, asRecord } from '../../../base/util/shape.ts';
@@ -40,13 +47,29 @@ export const findReleasedReplicas = (releasePlan: WholeReleasePlan, canary: Plan
   return replicas > getReplicaCount(stable) ? replicas : null;
 };
 
-/** Lists the writes that give stable its released size. The autoscaler comes first, because it would undo the other. */
-export const listScaleUps = (releasePlan: WholeReleasePlan, canary: PlannedCanary): readonly ScaleUp[] => {
+/**
+ * Lists the writes that give stable its released size. The autoscaler comes first, because it would undo the other.
+ * `cache` has the objects that pre-flight read.
+ */
+export const listScaleUps = (
+  releasePlan: WholeReleasePlan,
+  canary: PlannedCanary,
+  cache: ObjectCache,
+): readonly ScaleUp[] => {
   const replicas = findReleasedReplicas(releasePlan, canary);
   if (replicas === null) return [];
   const scaleUps: ScaleUp[] = [];
   const autoscaler = findReleasedAutoscaler(releasePlan, canary.ref);
-  if (autoscaler?.live) {
+  const { namespace, name } = canary.ref;
+  const hpa = cache
+    .list(createListRef(HPA_KIND, namespace))
+    .find((object) => autoscalerTargetsDeployment(object, name) && findControllerOwnerRef(object) === undefined);
+  if (autoscaler === undefined && hpa !== undefined) {
+    // The release deletes this HPA, but only at its end.
+    const ref = createObjectRef(HPA_KIND, namespace, hpa.metadata.name);
+    const from = { minReplicas: readSize(hpa, 'minReplicas'), maxReplicas: readSize(hpa, 'maxReplicas') };
+    scaleUps.push({ ref, from, to: { minReplicas: replicas, maxReplicas: replicas } });
+  } else if (autoscaler?.live) {
     const { ref, live, afterRelease } = autoscaler;
     const { min, max } = getBoundFields(ref);
     const from = { [min]: readSize(live, min), [max]: readSize(live, max) };

@@ -1,4 +1,4 @@
-// Tasks that give stable the size of the release together with its new pods, and take it back with them.
+// Tasks that give stable the size of the release before its pods are replaced, and that take it back after a failure.
 
 import { DEPLOYMENT, HPA_KIND, type KubeObject, SCALED_OBJECT } from '../../../base/kube/objects.ts';
 import type { Plan } from '../../../base/model/plan.ts';
