@@ -34,7 +34,7 @@ const selectCanaryInstead = (term: Term, labels: PodLabels): Term => {
   if (canaryLabels.length === 0 && expressions.length === 0)
     return { ...term, labelSelector: { matchLabels: labels.canary } };
   const labelSelector = {
-    matchLabels: Object.fromEntries(canaryLabels),
+    ...(canaryLabels.length > 0 && { matchLabels: Object.fromEntries(canaryLabels) }),
     ...(expressions.length > 0 && { matchExpressions: expressions }),
   };
   return { ...term, labelSelector };

@@ -8,7 +8,7 @@ const LABELS = {
 const byLabels = (matchLabels: object) => ({ topologyKey: 'zone', labelSelector: { matchLabels } });
 const byApps = (...values: string[]) => ({
   topologyKey: 'zone',
-  labelSelector: { matchLabels: {}, matchExpressions: [{ key: 'app', operator: 'In', values }] },
+  labelSelector: { matchExpressions: [{ key: 'app', operator: 'In', values }] },
 });
 
 test.each([
