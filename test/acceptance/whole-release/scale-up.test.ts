@@ -17,12 +17,14 @@ const INPUTS = {
 const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
 
 const withReplicas = (tag: string, replicas: number) => buildRoutedService('web', tag, { spec: { replicas } });
-const withHpa = (tag: string, minReplicas: number) => [
-  ...withReplicas(tag, 2),
+const withHpa = (tag: string, minReplicas: number, app = withReplicas(tag, 2)) => [
+  ...app,
   buildManifest('autoscaling/v2', 'HorizontalPodAutoscaler', 'web', {
     spec: { scaleTargetRef, minReplicas, maxReplicas: minReplicas + 2 },
   }),
 ];
+const withHpaOnly = (tag: string, minReplicas: number) =>
+  withHpa(tag, minReplicas, buildRoutedService('web', tag, { spec: { replicas: undefined } }));
 const withKeda = (tag: string, minReplicaCount: number) => [
   ...withReplicas(tag, 2),
   buildManifest('keda.sh/v1alpha1', 'ScaledObject', 'web', { spec: { scaleTargetRef, minReplicaCount, triggers: [] } }),
@@ -32,6 +34,13 @@ const readHpa = ({ cluster }: Team) =>
   cluster.get('autoscaling/v2', 'HorizontalPodAutoscaler', 'shop', 'web') as KubeObject;
 const readSpec = (team: Team, kind: 'Deployment' | 'HTTPRoute') =>
   viewSpec<Record<string, unknown>>(team.object(kind, 'web'));
+
+const scaleByLoad = async (team: Team, pods: number) => {
+  const hpa = structuredClone(readHpa(team));
+  hpa.metadata.annotations = { ...hpa.metadata.annotations, 'sandbox/desired': `${pods}` };
+  team.cluster.apply([hpa]);
+  await waitMs(30_000);
+};
 
 /** Records the pod counts with which a version serves all users, as `TAG: COUNT`. */
 const recordSizesAtFullLoad = async <Value>(team: Team, release: Promise<Value>) => {
@@ -73,10 +82,7 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
 
   test('`command: rollback` restores the `minReplicas` from before the rollout held it', () =>
     inTeam({ tool, inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
-      const hpa = structuredClone(readHpa(team));
-      hpa.metadata.annotations = { ...hpa.metadata.annotations, 'sandbox/desired': '3' };
-      team.cluster.apply([hpa]);
-      await waitMs(30_000);
+      await scaleByLoad(team, 3);
       const next = withHpa('2', 6);
       const release = await team.deploy(next);
       expectStatus(release, 'promoted', 'completed', 0);
@@ -86,6 +92,20 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
 
       expectStatus(rollback, 'promoted', 'completed', 0);
       expect(readHpa(team).spec).toMatchObject({ minReplicas: 2, maxReplicas: 4 });
+    }));
+
+  test('`command: rollback` keeps the size to which the load has grown since', () =>
+    inTeam({ tool, inputs: INPUTS, installed: withHpaOnly('1', 2) }, async (team) => {
+      const next = withHpaOnly('2', 3);
+      expectStatus(await team.deploy(next), 'promoted', 'completed', 0);
+      await scaleByLoad(team, 4);
+      const sizes = new Set<unknown>();
+      team.cluster.context.store.listeners.add(() => sizes.add(readSpec(team, 'Deployment')['replicas']));
+
+      const rollback = await team.release({ ...(tool === 'helm' && team.toInputs(next)), command: 'rollback' });
+
+      expectStatus(rollback, 'promoted', 'completed', 0);
+      expect([...sizes]).toEqual([4]);
     }));
 
   test('`command: rollback` restores `replicas`', () =>

@@ -94,9 +94,9 @@ const listOwnPortChanges = ({ plan, memberPlans }: TaskContext): readonly PortCh
     ? memberPlans.flatMap(({ target }) => target.wholeRelease?.portChanges ?? [])
     : [];
 
-/** Lists the sizes that the action raises itself. Helm raises them if it writes stable. */
-const listOwnScaleUps = ({ plan, memberPlans }: TaskContext): readonly ScaleUp[] =>
-  plan.helm === undefined || isHelmPlannedLast(plan) ? memberPlans.flatMap(listScaleUpsOfStable) : [];
+/** Lists the sizes that the action raises itself, for each Deployment. Helm raises them if it writes stable. */
+const listOwnScaleUps = ({ plan, memberPlans }: TaskContext): readonly (readonly ScaleUp[])[] =>
+  plan.helm === undefined || isHelmPlannedLast(plan) ? memberPlans.map(listScaleUpsOfStable) : [];
 
 /** Lists the chart's config that the action promotes itself. */
 const listOwnChartConfig = (context: TaskContext): readonly ConfigCopy[] =>
@@ -158,20 +158,25 @@ const listPromoteTasks = (context: TaskContext, { startTimes }: WholeReleaseProg
   const copies = listCanaryConfigCopies(context);
   const writes = [...listTestedHookWrites(context, copies)];
   if (writesStable) writes.push(...listPromotionWrites(context, copies, listOwnPortChanges(context)));
-  writes.push(...listOwnScaleUps(context).map(toScaleUpWrite));
+  // Beside an autoscaler, stable's own count is not recorded. A rollback would restore it whatever the load is by then.
+  for (const [scaleUp] of listOwnScaleUps(context)) if (scaleUp !== undefined) writes.push(toScaleUpWrite(scaleUp));
   const tasks = [
     ...listSaveReplacedObjectsTasks(context, 'promote', writes),
     ...(runsHelmLast ? listStableRefs(context).map((ref) => buildSetChartStrategyTask(context, ref)) : []),
     ...listPromoteConfigTasks(context),
     ...listOwnPortChanges(context).map((change) => buildRetargetServiceTask(context, change, 'promote')),
-    ...listOwnScaleUps(context).map((scaleUp) => buildScaleUpTask(context, scaleUp)),
+    ...listOwnScaleUps(context)
+      .flat()
+      .map((scaleUp) => buildScaleUpTask(context, scaleUp)),
   ].map(undoingOnFailure);
   return runsHelmLast ? tasks : [...tasks, ...listHelmTasks(context)];
 };
 
 const listRevertTasks = (context: TaskContext, { finishedTasks }: WholeReleaseProgress): readonly Task[] => {
   const portTasks = listOwnPortChanges(context).map((change) => buildRetargetServiceTask(context, change, 'revert'));
-  const sizeTasks = listOwnScaleUps(context).map((scaleUp) => buildRevertScaleUpTask(context, scaleUp));
+  const sizeTasks = listOwnScaleUps(context)
+    .flat()
+    .map((scaleUp) => buildRevertScaleUpTask(context, scaleUp));
   if (context.plan.helm !== undefined)
     return [
       ...listOwnChartConfig(context).map((copy) => buildRevertChartConfigTask(context, copy)),
