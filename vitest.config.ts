@@ -14,6 +14,18 @@ const VIRTUAL_TIME_TESTS = 'test/{acceptance,explore,scenarios,sandbox}/**/*.tes
  * others, so a new file does not slow `npm test` down.
  */
 const QUICK_TESTS = ['test/acceptance/*/quick/*.test.ts', 'test/{explore,scenarios}/*.test.ts'];
+/**
+ * The files that cost the most CPU time, mostly because they play hours of traffic. `npm run test:long` runs them, so
+ * that `.ci/run` ends in time on a slow machine.
+ */
+const LONG_TESTS = [
+  'analysis/{control,full-load,realistic-app,recheck,traffic-return}',
+  'checks/load-cases',
+  'examples/{examples,monorepo}',
+  'reporting/github-rate-limit',
+  'routers/{one-round,selector}',
+  'whole-release/{group,group-commands,helm-hooks,rollback-record,without-canary-run-order}',
+].map((files) => `test/acceptance/${files}.test.ts`);
 const SCENARIO_TESTS = 'test/scenarios/all/*.test.ts';
 /** The e2e suite `conformance` runs these against its stack. */
 const E2E_CONFORMANCE_TESTS = 'test/e2e/conformance/*.test.ts';
@@ -101,9 +113,10 @@ export default defineConfig({
           ...VIRTUAL_TIME_OPTIONS,
           name: 'slow',
           include: [VIRTUAL_TIME_TESTS],
-          exclude: [SCENARIO_TESTS, ...QUICK_TESTS, ...UNSUPPORTED_ON_PLATFORM],
+          exclude: [SCENARIO_TESTS, ...QUICK_TESTS, ...LONG_TESTS, ...UNSUPPORTED_ON_PLATFORM],
         },
       },
+      { test: { ...VIRTUAL_TIME_OPTIONS, name: 'long', include: LONG_TESTS } },
       {
         test: {
           ...VIRTUAL_TIME_OPTIONS,

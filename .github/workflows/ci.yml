@@ -31,6 +31,7 @@ jobs:
       - run: npm run check
       - run: npm test
       - run: npm run test:slow
+      - run: npm run test:long
       - run: npm run scenarios
 
   # Everything that a release must pass: formats, dist, workflows, the example under act, the short e2e suites.

@@ -26,10 +26,15 @@ jobs:
       - run: npm ci
       - run: FULL=1 npm test
       - run: FULL=1 npm run test:slow
+      - run: FULL=1 npm run test:long
       - run: WALKS=100000 WALK_SEED=$(date +%y%m%d)000000 npx vitest run --project units test/unit/core/rollout/machine/walk.test.ts
 
   e2e:
-    name: e2e, full form
+    name: e2e, full form ${{ matrix.flags }}
+    strategy:
+      fail-fast: false
+      matrix:
+        flags: ["", --oldest]
     # The stack unpacks the distribution's packages by name, so the image must not change by itself.
     runs-on: ubuntu-24.04
     timeout-minutes: 240
@@ -56,7 +61,7 @@ jobs:
       - run: npm run bundle
       # sudo looks programs up in its own secure_path, which lacks the Node that was set up above.
       - run: sudo --preserve-env=HOME env "PATH=$PATH" test/e2e/stack/build.sh
-      - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e -- --full
+      - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e -- --full ${{ matrix.flags }}
       - if: always()
         run: sudo --preserve-env=HOME env "PATH=$PATH" npx node test/page/run.ts
       - if: always()

@@ -119,7 +119,6 @@ export const HELM_EXAMPLE_CASE: RealNodeCase = {
   name: 'helm-example',
   title: "the README's Helm step after an incident: a bad and a good release, twice in a row",
   app: 'express',
-  isShort: true,
   loads: [{ rps: 12 }],
   deploy: installExampleChart,
   play: runHelmExampleCase,
