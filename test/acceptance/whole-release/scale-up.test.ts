@@ -17,14 +17,14 @@ const INPUTS = {
 const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
 
 const withReplicas = (tag: string, replicas: number) => buildRoutedService('web', tag, { spec: { replicas } });
-const withHpa = (tag: string, minReplicas: number, app = withReplicas(tag, 2)) => [
+const withHpa = (tag: string, minReplicas: number, maxReplicas = minReplicas + 2, app = withReplicas(tag, 2)) => [
   ...app,
   buildManifest('autoscaling/v2', 'HorizontalPodAutoscaler', 'web', {
-    spec: { scaleTargetRef, minReplicas, maxReplicas: minReplicas + 2 },
+    spec: { scaleTargetRef, minReplicas, maxReplicas },
   }),
 ];
 const withHpaOnly = (tag: string, minReplicas: number) =>
-  withHpa(tag, minReplicas, buildRoutedService('web', tag, { spec: { replicas: undefined } }));
+  withHpa(tag, minReplicas, 10, buildRoutedService('web', tag, { spec: { replicas: undefined } }));
 const withKeda = (tag: string, minReplicaCount: number) => [
   ...withReplicas(tag, 2),
   buildManifest('keda.sh/v1alpha1', 'ScaledObject', 'web', { spec: { scaleTargetRef, minReplicaCount, triggers: [] } }),
@@ -60,6 +60,7 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
     ['`replicas`', withReplicas('1', 2), withReplicas('2', 6)],
     ["an HPA's `minReplicas`", withHpa('1', 2), withHpa('2', 6)],
     ["KEDA's `minReplicaCount`", withKeda('1', 2), withKeda('2', 6)],
+    ['an HPA with room to grow', withHpa('1', 2, 20), withHpa('2', 6, 20)],
     ['a new HPA', withReplicas('1', 2), withHpa('2', 6)],
   ])('a version that gets six pods from %s never serves all users with fewer', ([, installed, next]) =>
     inTeam({ tool, inputs: INPUTS, installed }, async (team) => {

@@ -36,15 +36,18 @@ export const getReplicasForFullLoad = ({ target, stableReplicas }: Plan): number
  * Estimates from the last poll how many pods are needed to serve all traffic. Stable's pod count is used only once its
  * autoscaler has added pods. Until then, the count reflects the `minReplicas` that the rollout set, and not the load.
  */
-const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout, spec: UnknownRecord): number => {
+const estimateReplicasForCurrentLoad = (rollout: Rollout, spec: UnknownRecord): number => {
+  const { plan, observation, traffic, promotion } = rollout;
   const stable = observation?.stable?.replicas ?? 0;
   const canary = observation?.canary?.replicas ?? 0;
   const weight = traffic.desired.canary;
-  const hasGrown = stable > Math.max(getReplicasForFullLoad(plan), plan.target.hpa?.minimum ?? 0);
+  // The pods that come with the release say nothing about the load. Stable gets them with its update.
+  const released = plan.releasedReplicas ?? 0;
+  const minimum = Math.max(plan.target.hpa?.minimum ?? 0, promotion.committedAt === null ? 0 : released);
+  const hasGrown = stable > Math.max(getReplicasForFullLoad(plan), minimum);
   if (hasGrown && weight < ALL_TRAFFIC && usesOnlyPerPodMetrics(spec))
     return stable + Math.min(canary, Math.ceil((stable * weight) / (ALL_TRAFFIC - weight)));
-  // The pods that come with the release say nothing about the load.
-  return canary > (plan.releasedReplicas ?? 0) ? canary : 0;
+  return canary > released ? canary : 0;
 };
 
 const canRaiseMinReplicas = ({ phase, stage }: Rollout): boolean =>

@@ -39,6 +39,16 @@ const isAutoscalerFieldOverridden = ({ path, current, pinnedValue }: PinnedField
 const isValueSetByRollout = ({ current, pinnedValue, earlierValues = [] }: PinnedFieldState): boolean =>
   [pinnedValue, ...earlierValues].some((value) => areJsonValuesEqual(current, value));
 
+/** True if the field has neither its original value, nor one that the rollout or its release has set. */
+const isChangedByOthers = (field: PinnedFieldState, { autoscaler, wholeRelease }: Target): boolean => {
+  const releasedSizes = asRecord(wholeRelease?.scaleUps?.find(({ ref }) => ref.kind === autoscaler?.ref.kind)?.to);
+  return (
+    !isValueSetByRollout(field) &&
+    !areJsonValuesEqual(field.current, field.originalValue) &&
+    field.current !== releasedSizes[getFieldNameFromPointer(field.path)]
+  );
+};
+
 const readOverriddenFields = (object: KubeObject, { pinnedFields }: PinnedAutoscaler): readonly PinnedFieldState[] =>
   pinnedFields.map((field) => ({ ...field, current: toJson(getValueAtPointer(object, field.path)) }));
 
@@ -102,14 +112,15 @@ export const planOverridePatch = (cache: ObjectCache, { autoscaler }: Target, gu
  * Plans the patch that raises `minReplicas` of stable's autoscaler. If the rollout has not changed that autoscaler
  * before, the same patch adds the annotation that marks it as locked by this run.
  */
-export const planMinimumRaise = (cache: ObjectCache, { autoscaler }: Target, guard: FencingGuard): PlannedRequests => {
+export const planMinimumRaise = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
+  const { autoscaler } = target;
   const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const [field] = readOverriddenFields(object, autoscaler).filter(
     (candidate) => !isAutoscalerFieldOverridden(candidate),
   );
   if (field === undefined) return ok([]);
-  if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.originalValue))
+  if (isChangedByOthers(field, target))
     return problem(`it was changed to ${formatFieldValue(field.current)} outside this rollout`);
   const raiseOperations = [
     buildJsonPatchTestForUnchangedField(object, field),
@@ -154,13 +165,11 @@ export const planAutoscalerRestore = (
 
 /** Describes the autoscaler fields that were not restored because someone else changed them. */
 export const describeExternalAutoscalerChanges = (cache: ObjectCache, target: Target): readonly string[] => {
-  const { autoscaler, wholeRelease } = target;
+  const { autoscaler } = target;
   const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null) return [];
-  const releasedSizes = asRecord(wholeRelease?.scaleUps?.find(({ ref }) => ref.kind === autoscaler.ref.kind)?.to);
   return readOverriddenFields(object, autoscaler)
-    .filter(({ path, current }) => current !== releasedSizes[getFieldNameFromPointer(path)])
-    .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.originalValue))
+    .filter((field) => isChangedByOthers(field, target))
     .map(
       ({ path, current, originalValue, pinnedValue }) =>
         `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} was changed to ${formatFieldValue(current)} while the rollout had it pinned at ${formatFieldValue(pinnedValue)}. The new value was kept; the original was ${formatFieldValue(originalValue)}`,
