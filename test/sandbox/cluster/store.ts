@@ -131,10 +131,11 @@ export const createStoredObject = (
   const created = cloneJson(object);
   const { resourceVersion: _resourceVersion, ...metadata } = created.metadata;
   created.apiVersion = listGroupVersions(resource)[0] ?? created.apiVersion;
+  // A random uid for an Event, or for a dry run of the state, would shift the seeded pod names and the scrape times.
+  const hasFixedUid = resource.kind === 'Event' || (options.dryRun && name.startsWith('canary-rollout-'));
   created.metadata = {
     ...metadata,
-    // Events arrive beside the rollout. A random uid would shift the seeded pod names, and with them the scrape times.
-    uid: resource.kind === 'Event' ? `event-${namespace}-${name}` : randomUUID(),
+    uid: hasFixedUid ? `${resource.kind.toLowerCase()}-${namespace}-${name}` : randomUUID(),
     ...(resource.generation !== 'none' && { generation: 1 }),
     creationTimestamp: formatCurrentTimestamp(),
   };
