@@ -19,12 +19,12 @@ const QUICK_TESTS = ['test/acceptance/*/quick/*.test.ts', 'test/{explore,scenari
  * that `.ci/run` ends in time on a slow machine.
  */
 const LONG_TESTS = [
-  'analysis/{control,full-load,realistic-app,recheck,traffic-return}',
+  'analysis/{control,full-load,realistic-app,recheck,service-profile,stable-history,traffic-return}',
   'checks/load-cases',
   'examples/{examples,monorepo}',
   'reporting/github-rate-limit',
-  'routers/{one-round,selector}',
-  'whole-release/{group,group-commands,helm-hooks,rollback-record,without-canary-run-order}',
+  'routers/{one-round,route-affinity,selector}',
+  'whole-release/{group,group-commands,group-kill-points,helm-hooks,rollback-record,without-canary-run-order}',
 ].map((files) => `test/acceptance/${files}.test.ts`);
 const SCENARIO_TESTS = 'test/scenarios/all/*.test.ts';
 /** The e2e suite `conformance` runs these against its stack. */
