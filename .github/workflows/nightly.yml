@@ -61,7 +61,9 @@ jobs:
       - run: npm run bundle
       # sudo looks programs up in its own secure_path, which lacks the Node that was set up above.
       - run: sudo --preserve-env=HOME env "PATH=$PATH" test/e2e/stack/build.sh
-      - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e -- --full ${{ matrix.flags }}
+      - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e -- --full $FLAGS
+        env:
+          FLAGS: ${{ matrix.flags }}
       - if: always()
         run: sudo --preserve-env=HOME env "PATH=$PATH" npx node test/page/run.ts
       - if: always()
