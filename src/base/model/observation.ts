@@ -97,12 +97,7 @@ export type VersionStatus = Infer<typeof versionStatusSchema>;
 
 const progressSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('done') }),
-  z.object({
-    kind: z.literal('pending'),
-    waitingFor: textSchema,
-    /** True if stable's update is over, and only a few of its pods, none of them failing, are not ready. */
-    isMostlyReady: flagSchema,
-  }),
+  z.object({ kind: z.literal('pending'), waitingFor: textSchema }),
   z.object({ kind: z.literal('failed'), code: reasonCodeSchema, reason: textSchema }),
 ]);
 export type StageProgress = Infer<typeof progressSchema>;

@@ -197,25 +197,6 @@ describe('a stable that is never at rest', () => {
   );
 
   test(
-    'is promoted with a warning if one of its 8 new pods gets no place',
-    inShop({ app: { replicas: 8 }, ...WITHOUT_USERS }, async (shop) => {
-      const { listeners } = shop.cluster.context.store;
-      const controllers = [...listeners];
-      let newPods = 0;
-      listeners.clear();
-      listeners.add(({ type, object: { kind, metadata } }) => {
-        if (type === 'ADDED' && kind === 'Pod' && !metadata.name.includes('canary') && ++newPods === 8)
-          metadata.annotations = { ...metadata.annotations, 'sandbox/start-delay': '3600s' };
-      });
-      for (const listener of controllers) listeners.add(listener);
-      const release = await shop.release({ 'ready-timeout': '1m' }, LONG_TIMEOUT);
-
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.result.warnings).toContainEqual(expect.stringContaining('7 of 8'));
-    }),
-  );
-
-  test(
     'is waited for if it has doubled, and its new pods need three minutes',
     inShop(WITHOUT_USERS, async (shop) => {
       shop.cluster.pace.startDelayMs = 180_000;

@@ -1,5 +1,4 @@
 import { type Deployment, findConditionMessage } from '../../../base/kube/deployment.ts';
-import { isDeploymentMostlyReady } from '../../../base/kube/mostly-ready.ts';
 import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
 import { findPermanentStartFailure, type PodWait } from '../../../base/kube/pod-start.ts';
@@ -173,11 +172,6 @@ const getStableUpdateProgress = (
       : describeRemainingOldPods(deployment);
   const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'stable', versionStatus, deployment, replicas);
   if (waitingFor === null) return PROGRESS_DONE;
-  const pods = listVersionPods(cache, target, 'stable');
-  // A Service that lacks ready pods is not a passing state.
-  const areEndpointsReady = (versionStatus.readyEndpoints ?? status.ready) >= status.ready;
-  if (pods.length > 0 && areEndpointsReady && isDeploymentMostlyReady(deployment, pods))
-    return { kind: 'pending', waitingFor, isMostlyReady: true };
   const deadlineFailure = describeProgressDeadlineFailure(deployment, versionStatus);
   if (deadlineFailure !== null) {
     const reason = `Stable has ${status.updated} of ${replicas} pods updated and ${status.ready} ready after progressDeadlineSeconds: ${deadlineFailure}`;

@@ -2,9 +2,7 @@
 
 import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { createApiTimeout } from '../../../base/calls/retry.ts';
-import { parseDeployment } from '../../../base/kube/deployment.ts';
-import { isDeploymentMostlyReady } from '../../../base/kube/mostly-ready.ts';
-import { DEPLOYMENT, type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { type KubeObject, POD } from '../../../base/kube/objects.ts';
 import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
 import { describeWhyPodIsPending } from '../../../base/kube/pod-trouble.ts';
 import { createListRef, type ObjectRef } from '../../../base/kube/refs.ts';
@@ -56,14 +54,6 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
         : findPermanentStartFailure(pods.filter(runsCurrentImages), { ...wait, warnings });
     const podProblem = permanentFailure ?? describeWhyPodIsPending(pods, warnings);
     const why = `${readiness.why}${podProblem === null ? '' : `; ${podProblem}`}`;
-    const hasWaited = elapsedMs >= context.readyTimeoutMs && permanentFailure === null;
-    if (
-      hasWaited &&
-      ref.kind === DEPLOYMENT.kind &&
-      pods.length > 0 &&
-      isDeploymentMostlyReady(parseDeployment(live), pods)
-    )
-      return { kind: 'done', note: `After \`ready-timeout\`, ${name} was taken as ready (${why})` };
     if (readiness.kind === 'failed' || permanentFailure !== null)
       return createTaskFailure(code, `${name} did not become ready (${why})`);
     if (elapsedMs >= limitMs)

@@ -1,7 +1,6 @@
 import { getNewVersionReplicas, type Plan } from '../../../../base/model/plan.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad, isStableUpdatedUnderTraffic } from '../../../../base/model/serving.ts';
-import { withWarnings } from '../../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { describeDrainWait } from '../drain.ts';
 import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
@@ -40,21 +39,11 @@ const getRollingUpdateTimeoutMs = (plan: Plan): Ms =>
 
 const HELM_ROLLBACK_MS: Ms = 10 * 60_000;
 
-const describeStableRolloutWait = (rollout: Rollout, now: Ms): string | null => {
+const describeStableRolloutWait = (rollout: Rollout): string | null => {
   const observation = findFreshObservation(rollout);
   if (observation === null) return 'the status of stable';
   if (observation.progress === null) return 'stable';
-  if (observation.progress.kind !== 'pending') return null;
-  // On a busy cluster, there may never be a moment at which all pods are ready.
-  const hasWaited = now - rollout.stage.since >= rollout.plan.timings.readyTimeoutMs;
-  return hasWaited && observation.progress.isMostlyReady ? null : observation.progress.waitingFor;
-};
-
-/** Warns if the stage that has just ended gave up waiting for the last pods of stable. */
-export const withUnreadyStableWarning = (rollout: Rollout): Rollout => {
-  const progress = findFreshObservation(rollout)?.progress;
-  if (progress?.kind !== 'pending' || !progress.isMostlyReady) return rollout;
-  return withWarnings(rollout, `After \`ready-timeout\`, stable was taken as updated with ${progress.waitingFor}`);
+  return observation.progress.kind === 'pending' ? observation.progress.waitingFor : null;
 };
 
 /**
@@ -114,7 +103,7 @@ export const promotingStages: readonly StageDefinition[] = [
   defineStage('stable-ready', 'promote-failed', {
     shouldRun: needsStableUpdate,
     getPolledOperation: () => ({ kind: 'update-stable' }),
-    waitingFor: (rollout, now) => describeStableRolloutWait(rollout, now) ?? describeStableAutoscalerWait(rollout, now),
+    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: getRollingUpdateTimeoutMs,
     onFailure: 'halt',
   }),
@@ -124,7 +113,7 @@ export const promotingStages: readonly StageDefinition[] = [
     intent: (rollout) =>
       isStableDeployedByUser(rollout) ? null : { kind: 'workload', stage: buildRevertStableStage(rollout) },
     getPolledOperation: buildRevertStableStage,
-    waitingFor: (rollout, now) => describeStableRolloutWait(rollout, now) ?? describeStableAutoscalerWait(rollout, now),
+    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: (plan) =>
       getRollingUpdateTimeoutMs(plan) + (plan.target.wholeRelease?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
     onFailure: 'halt',
