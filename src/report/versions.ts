@@ -107,14 +107,14 @@ const hasExpectedImages = (
   );
 
 /**
- * True if stable was last seen fully rolled out with every image that the canary was analysed with. A release of the
+ * True if stable's pods were last seen with every image that the canary was analysed with. A release of the
  * whole pod template may keep the same images. In that case stable's template must also differ from its original one.
  */
 export const isStableOnNewVersion = (rollout: Rollout): boolean => {
   const { observation, plan } = rollout;
   const isChanged = plan.target.template === null || !hasStableOldVersion(rollout);
   return (
-    observation?.stable?.rolledOut === true &&
+    (observation?.stable?.rolledOut === true || observation?.stable?.isMostlyReady === true) &&
     isChanged &&
     hasExpectedImages(observation.stable.images, plan.target.images)
   );

@@ -15,6 +15,8 @@ export interface PodWait {
   readonly timeoutMs: Ms;
   /** The namespace's warning Events, if they were read. */
   readonly warnings?: readonly KubeObject[];
+  /** Since when the polls before this one have found that an update lacks only its last pods. */
+  readonly missingPodsSince?: Ms | undefined;
 }
 
 /**

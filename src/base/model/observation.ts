@@ -45,6 +45,8 @@ const versionStatusSchema = z.object({
    * Flagger and Argo Rollouts, only readiness is checked.
    */
   rolledOut: z.boolean(),
+  /** True if stable is not `rolledOut` only because a few of its pods are missing or not ready. */
+  isMostlyReady: flagSchema,
   /**
    * The hash of the pod template. For Knative, stable keeps its original hash while the Service has the released
    * template.
@@ -95,12 +97,18 @@ const versionStatusSchema = z.object({
 });
 export type VersionStatus = Infer<typeof versionStatusSchema>;
 
+/** Set while stable's update lacks only a few pods, for which the version is not to blame. */
+const missingPodsSchema = z.object({ since: instantSchema, text: textSchema }).exactOptional();
+
 const progressSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('done') }),
-  z.object({ kind: z.literal('pending'), waitingFor: textSchema }),
+  z.object({ kind: z.literal('done'), missingPods: missingPodsSchema }),
+  z.object({ kind: z.literal('pending'), waitingFor: textSchema, missingPods: missingPodsSchema }),
   z.object({ kind: z.literal('failed'), code: reasonCodeSchema, reason: textSchema }),
 ]);
 export type StageProgress = Infer<typeof progressSchema>;
+
+export const findMissingPods = (progress: StageProgress | null | undefined): Infer<typeof missingPodsSchema> | null =>
+  (progress?.kind === 'failed' ? null : progress?.missingPods) ?? null;
 
 export const observationSchema = z.object({
   /** When the first read of this poll was sent. */

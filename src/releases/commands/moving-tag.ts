@@ -15,6 +15,7 @@ import { findRegistryDigest } from '../../base/kube/image-id.ts';
 import { hasMovingTag, isSameImage } from '../../base/kube/image-name.ts';
 import { JsonPatch } from '../../base/kube/json-patch.ts';
 import { listRequestedImages } from '../../base/kube/manifest.ts';
+import { isDeploymentMostlyReady } from '../../base/kube/mostly-ready.ts';
 import { DEPLOYMENT, type KubeObject, POD } from '../../base/kube/objects.ts';
 import { getPodSpec, listContainerStatuses } from '../../base/kube/pods.ts';
 import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
@@ -260,10 +261,11 @@ const pinStableImagesAndWaitForUpdate = async (
   // If this fails, the end of the rollout still removes the action's field manager.
   await updateManagedFields(cluster, ref, (live) => giveFieldsToOwners(live, owners), createRequestTimeout());
   const timeoutMs = spec.readyTimeoutMs * Math.max(1, parseDeployment(stable).replicas);
-  const giveUpAt = clock.now() + timeoutMs;
-  while (!cancelSignal.aborted && clock.now() < giveUpAt) {
+  const startedAt = clock.now();
+  while (!cancelSignal.aborted && clock.now() - startedAt < timeoutMs) {
+    const isFinished = clock.now() - startedAt < spec.readyTimeoutMs ? isDeploymentRolledOut : isDeploymentMostlyReady;
     const stableResult = await cluster.read(ref, createRequestTimeout());
-    if (stableResult.kind === 'ok' && isDeploymentRolledOut(parseDeployment(stableResult.value))) return null;
+    if (stableResult.kind === 'ok' && isFinished(parseDeployment(stableResult.value))) return null;
     await clock.sleepUntil(clock.now() + 1_000, cancelSignal).catch(() => undefined);
   }
   return createFinding('image-stable-not-pinned', {

@@ -8,6 +8,7 @@ import { isStableOnOldVersion } from '../../../base/model/serving.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
+import { isStableUpdated } from './phases/promoting.ts';
 import { findFreshObservation } from './phases/waits.ts';
 import { enterStageByName } from './stage.ts';
 import { endJobWithRolloutPaused, enterTerminalPhase } from './transitions.ts';
@@ -35,7 +36,7 @@ const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation,
   const { reason, promotion } = rollout;
   if (reason === null) return finishPromotion(rollout, now);
   const wasInterrupted = observation.stable?.hasNewVersion === true && promotion.haltReason?.code === 'cancelled';
-  const canFinish = (observation.progress?.kind === 'done' || wasInterrupted) && !wasUpdatedStableRejected(rollout);
+  const canFinish = (isStableUpdated(observation) || wasInterrupted) && !wasUpdatedStableRejected(rollout);
   if (reason.code === 'superseded' && canFinish) return finishPromotion(rollout, now);
   return undoPromotion(rollout, reason, now);
 };
@@ -48,7 +49,7 @@ const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation,
 const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason } = rollout;
   const { haltReason } = rollout.promotion;
-  if (observation.progress?.kind === 'done' && (reason === null || !wasUpdatedStableRejected(rollout)))
+  if (isStableUpdated(observation) && (reason === null || !wasUpdatedStableRejected(rollout)))
     return finishPromotion(rollout, now);
   const { stable } = observation;
   const runsOtherVersion = stable !== null && stable.hasNewVersion !== true;

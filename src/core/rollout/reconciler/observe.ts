@@ -9,7 +9,7 @@ import {
   type ReadRef,
   toCacheKey,
 } from '../../../base/kube/refs.ts';
-import type { Observation, VersionStatus } from '../../../base/model/observation.ts';
+import { findMissingPods, type Observation, type VersionStatus } from '../../../base/model/observation.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import {
   findStartFailureReason,
@@ -77,7 +77,8 @@ export const buildClusterPollResult = (
   const deployment = cache.get(createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
   const warnings = cache.list(getPodWarningsRef(target.namespace));
   const failure = findStartFailureReason(deployment, workload.listPods(cache, target, 'canary'), warnings);
-  const wait = { now: polledAt, timeoutMs: rollout.plan.timings.readyTimeoutMs, warnings };
+  const missingPodsSince = findMissingPods(rollout.observation?.progress)?.since;
+  const wait = { now: polledAt, timeoutMs: rollout.plan.timings.readyTimeoutMs, warnings, missingPodsSince };
   return {
     polledAt,
     ...(poll.pollDepth === 'pods' && {

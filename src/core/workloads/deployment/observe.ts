@@ -4,6 +4,7 @@ import { asBuiltInKind, type ContainerStatus } from '../../../base/kube/built-in
 import { isReadyConditionTrue } from '../../../base/kube/conditions.ts';
 import { type Deployment, findConditionMessage, isDeploymentRolledOut } from '../../../base/kube/deployment.ts';
 import { getPinnedImageId, isSameImageId } from '../../../base/kube/image-id.ts';
+import { isDeploymentMostlyReady } from '../../../base/kube/mostly-ready.ts';
 import { type KubeObject, NODE, type ObjectCache } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
 import { hashPodTemplate, hashWithoutRestarts, hasReleasedVersion } from '../../../base/kube/pod-template.ts';
@@ -258,6 +259,7 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
   ];
   const pods = listVersionPods(cache, target, role);
   const [trouble] = listPodTroubles(pods, cache.list(getPodWarningsRef(target.namespace)));
+  const rolledOut = isDeploymentRolledOut(deployment);
   return {
     uid: deployment.uid,
     replicas: deployment.replicas,
@@ -265,7 +267,8 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
     // valid, because scaling up removes no ready pod.
     ready: isCanaryOnOtherVersion(deployment, target, role) ? 0 : deployment.status.ready,
     readyEndpoints: countReadyEndpoints(cache, target, role),
-    rolledOut: isDeploymentRolledOut(deployment),
+    rolledOut,
+    ...(role === 'stable' && !rolledOut && isDeploymentMostlyReady(deployment) && { isMostlyReady: true }),
     templateHash,
     ...(restartFreeHash !== templateHash && { restartFreeHash }),
     ...(role === 'stable' && hasReleasedVersion(deployment, target) && { hasNewVersion: true }),

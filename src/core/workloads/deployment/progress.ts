@@ -1,4 +1,5 @@
 import { type Deployment, findConditionMessage } from '../../../base/kube/deployment.ts';
+import { canUpdateEndWithoutLastPods, isEnoughPods } from '../../../base/kube/mostly-ready.ts';
 import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
 import { findPermanentStartFailure, type PodWait } from '../../../base/kube/pod-start.ts';
@@ -152,6 +153,7 @@ const getStableUpdateProgress = (
   cache: ObjectCache,
   target: Target,
   desiredVersion: 'released' | 'other',
+  wait: PodWait | undefined,
 ): StageProgress => {
   const ref = getDeploymentRef(target, 'stable');
   const deployment = findVersionDeployment(cache, target, 'stable');
@@ -166,12 +168,23 @@ const getStableUpdateProgress = (
   }
   const { status, replicas } = deployment;
   if (!status.isGenerationObserved) return createPending(`the Deployment controller to observe ${deployment.name}`);
+  // Old pods remain for as long as a new one is stuck, so the new pod's problem is the cause of both waits.
   const pendingUpdate =
-    status.updated < replicas
-      ? `${status.updated} of ${replicas} pods updated${formatPodProblemSuffix(versionStatus)}`
-      : describeRemainingOldPods(deployment);
-  const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'stable', versionStatus, deployment, replicas);
+    status.updated < replicas ? `${status.updated} of ${replicas} pods updated` : describeRemainingOldPods(deployment);
+  const waitingFor =
+    pendingUpdate === null
+      ? describeMissingReadyPods(target, 'stable', versionStatus, deployment, replicas)
+      : `${pendingUpdate}${formatPodProblemSuffix(versionStatus)}`;
   if (waitingFor === null) return PROGRESS_DONE;
+  if (
+    wait !== undefined &&
+    isEnoughPods(versionStatus.readyEndpoints ?? status.ready, replicas) &&
+    canUpdateEndWithoutLastPods(deployment, listVersionPods(cache, target, 'stable'), wait)
+  ) {
+    const missingPods = { since: wait.missingPodsSince ?? wait.now, text: waitingFor };
+    const hasWaited = wait.now - missingPods.since >= wait.timeoutMs;
+    return hasWaited ? { kind: 'done', missingPods } : { kind: 'pending', waitingFor, missingPods };
+  }
   const deadlineFailure = describeProgressDeadlineFailure(deployment, versionStatus);
   if (deadlineFailure !== null) {
     const reason = `Stable has ${status.updated} of ${replicas} pods updated and ${status.ready} ready after progressDeadlineSeconds: ${deadlineFailure}`;
@@ -203,9 +216,9 @@ export const getDeploymentStageProgress = (
     case 'replace-canary-pods':
       return getPodReplacementProgress(cache, target, stage, wait);
     case 'update-stable':
-      return getStableUpdateProgress(cache, target, 'released');
+      return getStableUpdateProgress(cache, target, 'released', wait);
     case 'revert-stable':
-      return getStableUpdateProgress(cache, target, 'other');
+      return getStableUpdateProgress(cache, target, 'other', wait);
     case 'remove-canary': {
       const remainingPods = findVersionDeployment(cache, target, 'canary')?.status.replicas ?? 0;
       return getDeletionProgress(

@@ -3,6 +3,7 @@
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/deployment.ts';
+import { isDeploymentMostlyReady } from '../../../base/kube/mostly-ready.ts';
 import { findControllerOwnerRef, type ObjectCache } from '../../../base/kube/objects.ts';
 import { formatNotDeploymentMessage, KNATIVE_SERVICE, OTHER_WORKLOADS } from '../../../base/kube/other-workloads.ts';
 import { listDeploymentPods } from '../../../base/kube/owned.ts';
@@ -113,9 +114,6 @@ const buildUnhealthyStableAdvice = (discovery: Discovery, trouble?: PodTrouble):
 const mayStableBecomeReadyByItself = ({ request }: Discovery, { object, paused, replicas }: Deployment): boolean =>
   !request.isRollback && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 
-/** By default, Kubernetes too calls a Deployment available with this share of its pods. */
-const MIN_AVAILABLE_SHARE = 0.75;
-
 const findWorstStableTrouble = (discovery: Discovery, stable: Deployment): PodTrouble | undefined =>
   listPodTroubles(
     listDeploymentPods(stable, discovery.replicaSets, discovery.pods).filter((pod) => !hasPodFinished(pod)),
@@ -124,17 +122,10 @@ const findWorstStableTrouble = (discovery: Discovery, stable: Deployment): PodTr
 const isFailingByItself = (trouble: PodTrouble | undefined): boolean =>
   trouble?.blame === 'version' && trouble.reason !== undefined;
 
-/**
- * True if stable runs one version on enough pods, and none of them is failing. A large Deployment is never complete,
- * because some pod is always being added or replaced.
- */
-export const isStableHealthy = (discovery: Discovery, stable: Deployment): boolean => {
-  if (isDeploymentRolledOut(stable)) return true;
-  const { status, replicas } = stable;
-  const hasOneVersion = status.isGenerationObserved && status.updated === status.replicas;
-  const hasEnoughPods = Math.min(status.ready, status.availableReplicas) >= MIN_AVAILABLE_SHARE * replicas;
-  return hasOneVersion && hasEnoughPods && !isFailingByItself(findWorstStableTrouble(discovery, stable));
-};
+/** True if stable runs one version on enough pods, and none of them is failing. */
+export const isStableHealthy = (discovery: Discovery, stable: Deployment): boolean =>
+  isDeploymentRolledOut(stable) ||
+  (isDeploymentMostlyReady(stable) && !isFailingByItself(findWorstStableTrouble(discovery, stable)));
 
 /** Checks that stable is running and ready, and is not paused, terminating or in the middle of a rolling update. */
 export const checkStableHealth = (discovery: Discovery, stable: Deployment, report: ReportFinding): void => {

@@ -67,6 +67,8 @@ export interface WholeRelease {
   readonly tools: Tools;
   /** The pending Helm revisions that this process is watching, keyed by the name of their release record. */
   readonly pendingRevisions: Map<string, PendingWatch>;
+  /** Since when the update of a workload has lacked only its last pods, keyed by the task that waits for it. */
+  readonly missingPodsSince: Map<string, Ms>;
   /** The release that a rollback undoes, keyed by the rollback's own digest. */
   readonly undoneReleases: Map<string, RecordedRelease>;
   /** The objects that a Helm rollback restores, keyed by the number of their revision. */
@@ -219,6 +221,7 @@ export const createWholeRelease = ({
     secrets,
     tools,
     pendingRevisions,
+    missingPodsSince: new Map(),
     undoneReleases: new Map(),
     objectsToRestore: new Map(),
     findNamespace: findDeploymentNamespace,

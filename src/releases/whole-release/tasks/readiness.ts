@@ -2,7 +2,9 @@
 
 import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { createApiTimeout } from '../../../base/calls/retry.ts';
-import { type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { parseDeployment } from '../../../base/kube/deployment.ts';
+import { canUpdateEndWithoutLastPods, formatMissingPodsWarning } from '../../../base/kube/mostly-ready.ts';
+import { DEPLOYMENT, type KubeObject, POD } from '../../../base/kube/objects.ts';
 import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
 import { describeWhyPodIsPending } from '../../../base/kube/pod-trouble.ts';
 import { createListRef, type ObjectRef } from '../../../base/kube/refs.ts';
@@ -54,6 +56,19 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
         : findPermanentStartFailure(pods.filter(runsCurrentImages), { ...wait, warnings });
     const podProblem = permanentFailure ?? describeWhyPodIsPending(pods, warnings);
     const why = `${readiness.why}${podProblem === null ? '' : `; ${podProblem}`}`;
+    const { missingPodsSince } = context.wholeRelease;
+    const key = buildTaskKey('await', ref);
+    if (
+      ref.kind === DEPLOYMENT.kind &&
+      canUpdateEndWithoutLastPods(parseDeployment(live), pods, { ...wait, warnings })
+    ) {
+      const since = missingPodsSince.get(key) ?? wait.now;
+      missingPodsSince.set(key, since);
+      if (wait.now - since < wait.timeoutMs) return { kind: 'waiting', why: `${name} (${why})` };
+      missingPodsSince.delete(key);
+      return { kind: 'done', note: formatMissingPodsWarning(name, why) };
+    }
+    missingPodsSince.delete(key);
     if (readiness.kind === 'failed' || permanentFailure !== null)
       return createTaskFailure(code, `${name} did not become ready (${why})`);
     if (elapsedMs >= limitMs)

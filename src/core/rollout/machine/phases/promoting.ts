@@ -1,6 +1,9 @@
+import { formatMissingPodsWarning } from '../../../../base/kube/mostly-ready.ts';
+import { findMissingPods, type Observation } from '../../../../base/model/observation.ts';
 import { getNewVersionReplicas, type Plan } from '../../../../base/model/plan.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad, isStableUpdatedUnderTraffic } from '../../../../base/model/serving.ts';
+import { withWarnings } from '../../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { describeDrainWait } from '../drain.ts';
 import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
@@ -44,6 +47,17 @@ const describeStableRolloutWait = (rollout: Rollout): string | null => {
   if (observation === null) return 'the status of stable';
   if (observation.progress === null) return 'stable';
   return observation.progress.kind === 'pending' ? observation.progress.waitingFor : null;
+};
+
+/** True if stable's update is over, or if `stable-ready` has only its last pods to wait for. */
+export const isStableUpdated = (observation: Observation | null): boolean =>
+  observation?.progress?.kind === 'done' || findMissingPods(observation?.progress) !== null;
+
+/** Warns if the stage that has just ended stopped waiting for stable's last pods. */
+export const withMissingPodsWarning = (rollout: Rollout): Rollout => {
+  const progress = findFreshObservation(rollout)?.progress;
+  if (progress?.kind !== 'done' || progress.missingPods === undefined) return rollout;
+  return withWarnings(rollout, formatMissingPodsWarning('Stable', progress.missingPods.text));
 };
 
 /**
@@ -95,7 +109,8 @@ export const promotingStages: readonly StageDefinition[] = [
   }),
   defineStage('await-stable', 'stable-not-updated', {
     getPolledOperation: () => ({ kind: 'update-stable' }),
-    waitingFor: describeStableRolloutWait,
+    waitingFor: (rollout) =>
+      isStableUpdated(findFreshObservation(rollout)) ? null : describeStableRolloutWait(rollout),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',
   }),
