@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { openCase } from '../harness/case.ts';
+import { isLeftOutOnOldest } from '../harness/features.ts';
 import { getArrayAtPath, getStringAtPath, getValueAtPath } from '../harness/json.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService } from '../harness/objects.ts';
 import type { E2eSuite } from '../harness/suite.ts';
@@ -37,6 +38,7 @@ export const conformanceSuite: E2eSuite = {
   runsAlone: false,
   run: async (context) => {
     const { claims, stack } = context;
+    if (isLeftOutOnOldest(claims, 'the comparison with the sandbox', 'fieldValidation')) return;
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
     const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0-bad5' });
     const objects = [app, buildHttpService(NAMESPACE, 'checkout'), route];

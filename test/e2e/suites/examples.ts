@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { EXAMPLES_ROOT, type Example, listGrantedRules, readAllExamples } from '../../sandbox/examples/folder.ts';
+import { isLeftOutOnOldest } from '../harness/features.ts';
 import type { SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import { BIN, getManifestsFolder } from '../stack/settings.ts';
@@ -23,8 +24,9 @@ const expectExampleAccepted = async (
   { name, path, manifests, rbac }: Example,
 ): Promise<void> => {
   const applyArgs = ['apply', '--validate=strict', '--warnings-as-errors', '-o', 'name', '-f'];
-  const manifestOutput = await stack.kubectl([...applyArgs, join(path, 'manifests.yaml'), '--dry-run=server']);
   const rbacOutput = await stack.kubectl([...applyArgs, join(path, 'rbac.yaml')]);
+  if (isLeftOutOnOldest(claims, `the manifests of ${name}`, 'preStop.sleep')) return;
+  const manifestOutput = await stack.kubectl([...applyArgs, join(path, 'manifests.yaml'), '--dry-run=server']);
   const accepted = `${manifestOutput}\n${rbacOutput}`.split('\n').filter((line) => line !== '');
   const isAllAccepted = accepted.length === manifests.length + rbac.length;
   claims.claim(`${name}: the API server accepts every object`, isAllAccepted, `${accepted.length} objects`);

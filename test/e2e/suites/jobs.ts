@@ -92,7 +92,7 @@ const runFailingJobCase = async (context: SuiteContext, release: PreparedRelease
   const run = await action.done;
   expectRunStatus(context, run, 'rolled-back', 'check-failed', 1);
   const { reason = '' } = run.outputs;
-  context.claims.claim("the reason output has the Job's exit code", reason.includes('exit code 22'), reason);
+  context.claims.claim("the reason output has the Job's exit code", reason.includes('exited with code 22'), reason);
   await expectClusterRestored(context, release.opened, APP_OBJECT_NAMES);
 };
 

@@ -1,6 +1,7 @@
 import { type ActionInputs, type ActionRun, type RunningAction, startAction } from '../harness/action.ts';
 import { readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
 import { type E2eCase, expectNoLostRequests, expectRunStatus, openCase } from '../harness/case.ts';
+import { isLeftOutOnOldest } from '../harness/features.ts';
 import { getCurrentWeight, waitWhileActionRuns } from '../harness/interrupted.ts';
 import { getArrayAtPath, getNumberAtPath, getStringAtPath } from '../harness/json.ts';
 import { apiPaths } from '../harness/kube.ts';
@@ -374,6 +375,7 @@ const denyRouteUpdatesByUser = async ({ kube }: SuiteContext, namespace: string,
 
 /** If the route rejects the watchdog's patches, the watchdog points the canary Service at stable's pods. */
 const runRejectedRoutePatchCase = async (context: SuiteContext): Promise<void> => {
+  if (isLeftOutOnOldest(context.claims, 'a route that rejects patches', 'ValidatingAdmissionPolicy')) return;
   const scene = await startReleaseWithWatchdog(context, 'watchdog-refused', { weights: '50', interval: '5m' });
   const { opened, weights } = scene;
   const { namespace } = opened.shop;

@@ -14,6 +14,7 @@ import {
 } from '../../harness/traffic.ts';
 import type { WeightSpan } from '../../harness/weight-watch.ts';
 import { buildLoopbackUrl } from '../../stack/meshes/mesh.ts';
+import { isOldestKubernetes } from '../../stack/oldest.ts';
 import { listRouterComponents } from '../../stack/routers/index.ts';
 import { createHttpSender } from '../../stack/senders.ts';
 import { getManifestsFolder } from '../../stack/settings.ts';
@@ -141,7 +142,8 @@ const runSessionCase = async (suiteContext: SuiteContext, opened: OpenedSessionC
 
 /** Only the experimental channel has `sessionPersistence`. The standard channel's policy must be uninstalled first. */
 const installExperimentalHttpRoute = async ({ kubectl, processes }: Stack): Promise<void> => {
-  await kubectl(['delete', 'validatingadmissionpolicy', 'safe-upgrades.gateway.networking.k8s.io']);
+  if (!isOldestKubernetes())
+    await kubectl(['delete', 'validatingadmissionpolicy', 'safe-upgrades.gateway.networking.k8s.io']);
   await processes.until('the API server to drop the policy', async () => {
     await kubectl(['apply', '--server-side', '-f', getManifestsFolder('httproute-experimental')]);
     return true;
