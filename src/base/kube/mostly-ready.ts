@@ -1,7 +1,8 @@
 // On a busy cluster, a large Deployment is never complete, because some pod is always being added or replaced.
 
-import type { Deployment } from './deployment.ts';
+import { type Deployment, findConditionMessage } from './deployment.ts';
 import type { KubeObject } from './objects.ts';
+import { getControllerUid } from './owned.ts';
 import type { PodWait } from './pod-start.ts';
 import { listPodTroubles, type PodTrouble } from './pod-trouble.ts';
 import { hasPodFinished } from './pods.ts';
@@ -21,17 +22,32 @@ export const isDeploymentMostlyReady = ({ status, replicas }: Deployment): boole
 const isStartOverdue = ({ kind, pod }: PodTrouble, { now, timeoutMs }: PodWait): boolean =>
   kind === 'starting' && now - (Date.parse(pod.metadata.creationTimestamp ?? '') || 0) >= timeoutMs;
 
-/** True if an update lacks only a few pods, and the new version is not to blame for any of them. */
+/**
+ * Finds a pod's trouble for which the updated version is to blame. An evicted pod remains for long, so it counts only
+ * if its ReplicaSet still has pods.
+ */
+export const findVersionTrouble = (pods: readonly KubeObject[], wait: PodWait): PodTrouble | undefined => {
+  const livePods = pods.filter((pod) => !hasPodFinished(pod) && pod.metadata.deletionTimestamp === undefined);
+  const replicaSetUids = new Set(livePods.map(getControllerUid));
+  const currentPods = pods.filter((pod) => replicaSetUids.has(getControllerUid(pod)));
+  return listPodTroubles(currentPods, wait.warnings).find(
+    (trouble) => trouble.blame === 'version' || isStartOverdue(trouble, wait),
+  );
+};
+
+/**
+ * True if an update lacks only a few pods, and the new version is not to blame for any of them. A pod that a quota or a
+ * policy rejects is not excused, because the release itself may have raised its requests.
+ */
 export const canUpdateEndWithoutLastPods = (
   deployment: Deployment,
   pods: readonly KubeObject[],
   wait: PodWait,
-): boolean => {
-  const livePods = pods.filter((pod) => !hasPodFinished(pod));
-  if (livePods.length === 0 || !isDeploymentMostlyReady(deployment)) return false;
-  const troubles = listPodTroubles(livePods, wait.warnings);
-  return !troubles.some((trouble) => trouble.blame === 'version' || isStartOverdue(trouble, wait));
-};
+): boolean =>
+  pods.length > 0 &&
+  isDeploymentMostlyReady(deployment) &&
+  findConditionMessage(deployment.status, 'ReplicaFailure', 'True') === null &&
+  findVersionTrouble(pods, wait) === undefined;
 
 export const formatMissingPodsWarning = (workload: string, state: string): string =>
-  `${workload} was updated, but still lacked pods after \`ready-timeout\` (${state})`;
+  `${workload} still lacked pods after \`ready-timeout\` (${state})`;

@@ -172,6 +172,14 @@ const diagnoseContainerState = (status: ContainerStatus, context: PodContext): D
   return { kind: 'starting', text };
 };
 
+/** True if the pod has not been ready since its containers are, as while a cloud load balancer registers it. */
+const isReadinessGateStillClosed = ({ status }: KubeObject): boolean => {
+  const readTransitionTime = (type: string): number =>
+    Date.parse(asString(findStatusCondition(status, type)?.['lastTransitionTime']) ?? '');
+  const areContainersReady = isConditionTrue(findStatusCondition(status, 'ContainersReady'));
+  return areContainersReady && readTransitionTime('Ready') <= readTransitionTime('ContainersReady');
+};
+
 const diagnosePod = (context: PodContext): readonly Diagnosis[] => {
   const { pod, pods } = context;
   const { status } = asBuiltInKind('Pod', pod);
@@ -196,9 +204,10 @@ const diagnosePod = (context: PodContext): readonly Diagnosis[] => {
     diagnoses.push({ kind: 'blocked', text, pendingCause: text, reason: 'Unschedulable' });
   }
   if (diagnoses.length > 0) return diagnoses;
+  const text = formatReasonAndMessage(findStatusCondition(status, 'Ready')) || 'not ready';
+  if (status?.phase !== 'Running') return [{ kind: 'creating', text }];
   // The containers of a running pod have exited with code 0, or a readiness gate is closed.
-  const kind = status?.phase === 'Running' ? 'no-longer-ready' : 'creating';
-  return [{ kind, text: formatReasonAndMessage(findStatusCondition(status, 'Ready')) || 'not ready' }];
+  return [{ kind: isReadinessGateStillClosed(pod) ? 'starting' : 'no-longer-ready', text }];
 };
 
 /**

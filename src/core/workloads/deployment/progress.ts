@@ -1,5 +1,10 @@
 import { type Deployment, findConditionMessage } from '../../../base/kube/deployment.ts';
-import { canUpdateEndWithoutLastPods, isEnoughPods } from '../../../base/kube/mostly-ready.ts';
+import {
+  canUpdateEndWithoutLastPods,
+  findVersionTrouble,
+  isDeploymentMostlyReady,
+  isEnoughPods,
+} from '../../../base/kube/mostly-ready.ts';
 import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
 import { findPermanentStartFailure, type PodWait } from '../../../base/kube/pod-start.ts';
@@ -143,7 +148,9 @@ const getPodReplacementProgress = (
 };
 
 const describeRemainingOldPods = ({ status }: Deployment): string | null =>
-  status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to terminate` : null;
+  status.replicas > status.updated
+    ? `${status.replicas - status.updated} pods of the old ReplicaSet to terminate`
+    : null;
 
 /**
  * Reports the progress of stable's rolling update. `desiredVersion` is `released` for the update to the new version,
@@ -157,8 +164,8 @@ const getStableUpdateProgress = (
 ): StageProgress => {
   const ref = getDeploymentRef(target, 'stable');
   const deployment = findVersionDeployment(cache, target, 'stable');
-  const versionStatus = readVersionStatus(cache, target, 'stable');
-  if (deployment === null || versionStatus === null) {
+  const observed = readVersionStatus(cache, target, 'stable');
+  if (deployment === null || observed === null) {
     return { kind: 'failed', code: 'promote-failed', reason: `${formatObjectRef(ref)} no longer exists.` };
   }
   if (hasReleasedVersion(deployment, target) !== (desiredVersion === 'released')) {
@@ -168,6 +175,10 @@ const getStableUpdateProgress = (
   }
   const { status, replicas } = deployment;
   if (!status.isGenerationObserved) return createPending(`the Deployment controller to observe ${deployment.name}`);
+  const pods = listVersionPods(cache, target, 'stable');
+  // Among the last pods, only the version's own trouble keeps the update from ending, so that is the one to name.
+  const versionTrouble = wait && isDeploymentMostlyReady(deployment) ? findVersionTrouble(pods, wait) : undefined;
+  const versionStatus = { ...observed, problem: versionTrouble?.text ?? observed.problem };
   // Old pods remain for as long as a new one is stuck, so the new pod's problem is the cause of both waits.
   const pendingUpdate =
     status.updated < replicas ? `${status.updated} of ${replicas} pods updated` : describeRemainingOldPods(deployment);
@@ -179,7 +190,7 @@ const getStableUpdateProgress = (
   if (
     wait !== undefined &&
     isEnoughPods(versionStatus.readyEndpoints ?? status.ready, replicas) &&
-    canUpdateEndWithoutLastPods(deployment, listVersionPods(cache, target, 'stable'), wait)
+    canUpdateEndWithoutLastPods(deployment, pods, wait)
   ) {
     const missingPods = { since: wait.missingPodsSince ?? wait.now, text: waitingFor };
     const hasWaited = wait.now - missingPods.since >= wait.timeoutMs;

@@ -1,4 +1,5 @@
 // Runs the `helm upgrade` or `helm rollback` that actually deploys a release, and handles its result.
+
 import { withEnvValuesHashed } from '../../../base/kube/env-digests.ts';
 import { isSameImage } from '../../../base/kube/image-name.ts';
 import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects.ts';
@@ -25,6 +26,7 @@ import { resolveFieldConflicts } from './hand-over.ts';
 import { annotateStableAndRunHelm, loadRevisionContent, rollBackHelmRelease } from './helm-rollback.ts';
 import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
 import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
+import { describeBlockedPod } from './readiness.ts';
 import { findHelmClientForPlannedRelease, loadReleaseSource } from './release-files.ts';
 import { createTaskFailure, TASK_DONE, type Task, type TaskInput, type TaskResult } from './result.ts';
 import { readLiveObject, type TaskContext } from './task.ts';
@@ -214,7 +216,11 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
 
 const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
   const result = await runPlannedHelmUpgradeOrRollback(context, helmPlan);
-  return result.kind === 'failed' ? classifyHelmFailure(context, result.reason.text) : result;
+  if (result.kind !== 'failed') return result;
+  // With `--wait`, Helm times out on a pod that the cluster holds back, and does not say why.
+  const blockedPod = await describeBlockedPod(context, context.stable);
+  const cause = blockedPod === null ? '' : `. The cluster does not start ${blockedPod}`;
+  return classifyHelmFailure(context, `${result.reason.text}${cause}`);
 };
 
 /**

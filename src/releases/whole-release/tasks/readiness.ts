@@ -2,12 +2,18 @@
 
 import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { createApiTimeout } from '../../../base/calls/retry.ts';
-import { parseDeployment } from '../../../base/kube/deployment.ts';
-import { canUpdateEndWithoutLastPods, formatMissingPodsWarning } from '../../../base/kube/mostly-ready.ts';
+import { findConditionMessage, parseDeployment } from '../../../base/kube/deployment.ts';
+import {
+  canUpdateEndWithoutLastPods,
+  findVersionTrouble,
+  formatMissingPodsWarning,
+  isDeploymentMostlyReady,
+} from '../../../base/kube/mostly-ready.ts';
 import { DEPLOYMENT, type KubeObject, POD } from '../../../base/kube/objects.ts';
-import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
-import { describeWhyPodIsPending } from '../../../base/kube/pod-trouble.ts';
+import { findPermanentStartFailure, type PodWait } from '../../../base/kube/pod-start.ts';
+import { describeWhyPodIsPending, listPodTroubles } from '../../../base/kube/pod-trouble.ts';
 import { createListRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { formatPodLabelSelector, getWorkloadReadiness, listWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import { formatDuration } from '../../../base/util/format.ts';
@@ -18,6 +24,39 @@ import { buildTaskKey, readLiveObject, type TaskContext } from './task.ts';
 
 /** A new pod that cannot start fails the task only after this long. */
 const STARTUP_GRACE_MS = 60_000;
+
+const readWorkloadPods = async (
+  { wholeRelease: { cluster, clock }, readyTimeoutMs }: TaskContext,
+  workload: KubeObject,
+): Promise<{ readonly pods: readonly KubeObject[]; readonly wait: PodWait }> => {
+  const ref = createListRef(POD, workload.metadata.namespace ?? '', formatPodLabelSelector(workload));
+  const podList = await cluster.list(ref, createApiTimeout());
+  const pods = (podList.kind === 'ok' ? podList.value : []).filter(
+    (pod) => pod.metadata.deletionTimestamp === undefined,
+  );
+  const wait = { now: clock.now(), timeoutMs: readyTimeoutMs };
+  return { pods, wait: { ...wait, warnings: await readPodWarnings(cluster, pods, wait) } };
+};
+
+/** Names a pod of the workload that has no node, mount or address, with the cause. Returns null if there is none. */
+export const describeBlockedPod = async (context: TaskContext, ref: ObjectRef): Promise<string | null> => {
+  const workload = await readLiveObject(context, ref);
+  if (!workload.ok || workload.value === null) return null;
+  const { pods, wait } = await readWorkloadPods(context, workload.value);
+  const [trouble] = listPodTroubles(pods, wait.warnings);
+  return trouble?.kind === 'blocked' ? trouble.text : null;
+};
+
+const describeMissingPods = (workload: KubeObject, pods: readonly KubeObject[], wait: PodWait): string | null => {
+  if (workload.kind === DEPLOYMENT.kind) {
+    const deployment = parseDeployment(workload);
+    const rejection = findConditionMessage(deployment.status, 'ReplicaFailure', 'True');
+    if (rejection !== null) return toSanitizedLine(`pods cannot be created: ${rejection}`);
+    const trouble = isDeploymentMostlyReady(deployment) ? findVersionTrouble(pods, wait) : undefined;
+    if (trouble !== undefined) return trouble.text;
+  }
+  return describeWhyPodIsPending(pods, wait.warnings);
+};
 
 export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: ReasonCode): Task => ({
   key: buildTaskKey('await', ref),
@@ -36,32 +75,19 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     const replicas =
       Number(asRecord(live['spec'])['replicas'] ?? asRecord(live['status'])['desiredNumberScheduled']) || 1;
     const limitMs = context.readyTimeoutMs * Math.max(1, replicas);
-    const podList = await context.wholeRelease.cluster.list(
-      createListRef(POD, ref.namespace, formatPodLabelSelector(live)),
-      createApiTimeout(),
-    );
     const images = JSON.stringify(listWorkloadImages(live));
     const runsCurrentImages = (pod: KubeObject): boolean =>
       listWorkloadImages({ ...pod, spec: { template: pod } }).every(({ image }) => images.includes(image));
-    const pods = (podList.kind === 'ok' ? podList.value : []).filter(
-      (pod) => pod.metadata.deletionTimestamp === undefined,
-    );
-    const wait = { now: context.wholeRelease.clock.now(), timeoutMs: context.readyTimeoutMs };
-    const warnings = await readPodWarnings(context.wholeRelease.cluster, pods, wait);
+    const { pods, wait } = await readWorkloadPods(context, live);
     // A pod that cannot start fails the task only if it runs the new images, because old pods may be failing too. It
     // also gets a grace period, because a service that it depends on may have just been created.
     const permanentFailure =
-      elapsedMs < STARTUP_GRACE_MS
-        ? null
-        : findPermanentStartFailure(pods.filter(runsCurrentImages), { ...wait, warnings });
-    const podProblem = permanentFailure ?? describeWhyPodIsPending(pods, warnings);
+      elapsedMs < STARTUP_GRACE_MS ? null : findPermanentStartFailure(pods.filter(runsCurrentImages), wait);
+    const podProblem = permanentFailure ?? describeMissingPods(live, pods, wait);
     const why = `${readiness.why}${podProblem === null ? '' : `; ${podProblem}`}`;
     const { missingPodsSince } = context.wholeRelease;
     const key = buildTaskKey('await', ref);
-    if (
-      ref.kind === DEPLOYMENT.kind &&
-      canUpdateEndWithoutLastPods(parseDeployment(live), pods, { ...wait, warnings })
-    ) {
+    if (ref.kind === DEPLOYMENT.kind && canUpdateEndWithoutLastPods(parseDeployment(live), pods, wait)) {
       const since = missingPodsSince.get(key) ?? wait.now;
       missingPodsSince.set(key, since);
       if (wait.now - since < wait.timeoutMs) return { kind: 'waiting', why: `${name} (${why})` };

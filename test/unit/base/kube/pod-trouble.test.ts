@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { parseDeployment } from '../../../../src/base/kube/deployment.ts';
 import { describeJobDisruption } from '../../../../src/base/kube/job-outcome.ts';
+import { canUpdateEndWithoutLastPods, findVersionTrouble } from '../../../../src/base/kube/mostly-ready.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { findPermanentStartFailure } from '../../../../src/base/kube/pod-start.ts';
 import { describeLossOfPods, listPodTroubles } from '../../../../src/base/kube/pod-trouble.ts';
@@ -18,11 +20,11 @@ const unreadySince = (seconds: number) => ({
   ...inState({ running: { startedAt: at(5) } }),
   conditions: [{ type: 'Ready', status: 'False', reason: 'ContainersNotReady', lastTransitionTime: at(seconds) }],
 });
-const withReadyContainers = (reason?: string) => ({
+const withReadyContainers = (reason?: string, unreadyAt = 60) => ({
   phase: 'Running',
   conditions: [
-    { type: 'ContainersReady', status: 'True' },
-    { type: 'Ready', status: 'False', reason },
+    { type: 'ContainersReady', status: 'True', lastTransitionTime: at(10) },
+    { type: 'Ready', status: 'False', reason, lastTransitionTime: at(unreadyAt) },
   ],
 });
 const buildWarning = (reason: string, message: string, seconds = 0, uid = 'uid-1'): KubeObject => ({
@@ -40,6 +42,7 @@ test.each<[string, string | null, object]>([
   ['fails its readiness probe after serving', 'version', unreadySince(60)],
   ['fails a readiness gate', 'version', withReadyContainers('ReadinessGatesNotReady')],
   ['filled its emptyDir', 'version', evictedByNode('Usage of EmptyDir volume "tmp" exceeds the limit "1Gi". ')],
+  ['still waits for its readiness gate', null, withReadyContainers('ReadinessGatesNotReady', 0)],
   ['has not been ready yet', null, unreadySince(0)],
   ['is on a node under pressure', 'cluster', evictedByNode('The node had condition: [DiskPressure]. ')],
   ['is on a lost node', 'cluster', withReadyContainers()],
@@ -121,4 +124,37 @@ test('a volume whose Secret does not exist is the fault of the version', () => {
   const warning = buildWarning('FailedMount', 'MountVolume.SetUp failed for volume "tls" : secret "tls" not found');
 
   expect(listPodTroubles([buildPod(waitingFor('ContainerCreating'))], [warning])).toMatchObject([{ blame: 'version' }]);
+});
+
+describe('an update with 7 of 8 pods ready', () => {
+  const WAIT = { now: 100_000, timeoutMs: 300_000 };
+  const FULL_DISK = evictedByNode('Usage of EmptyDir volume "tmp" exceeds the limit "1Gi". ');
+  const LEAKING = evictedByNode('The node was low on resource: memory. Container web was using 3Gi');
+  const podOf = (uid: string, status: object) => buildPod(status, { ownerReferences: [{ uid, controller: true }] });
+  const unscheduled = podOf('new', { conditions: [{ type: 'PodScheduled', status: 'False' }] });
+  const canEnd = (pods: KubeObject[], conditions: object[] = []) => {
+    const status = { replicas: 8, updatedReplicas: 8, readyReplicas: 7, availableReplicas: 7, conditions };
+    const deployment = parseDeployment({ ...buildPod(status), spec: { replicas: 8 } });
+    return canUpdateEndWithoutLastPods(deployment, [unscheduled, ...pods], WAIT);
+  };
+
+  test.each<[string, boolean, KubeObject[]]>([
+    ['a new pod is starting', true, [podOf('new', unreadySince(0))]],
+    ['an old pod once filled its disk', true, [podOf('old', FULL_DISK)]],
+    ['a new pod filled its disk', false, [podOf('new', FULL_DISK)]],
+    ['two new pods were evicted for their memory', false, [podOf('new', LEAKING), podOf('new', LEAKING)]],
+    ['a new pod has lost its readiness', false, [podOf('new', unreadySince(60))]],
+  ])('can end if %s: %s', (_, expected, pods) => {
+    expect(canEnd(pods)).toBe(expected);
+  });
+
+  test('cannot end if a quota rejects the last pod', () => {
+    expect(canEnd([], [{ type: 'ReplicaFailure', status: 'True', message: 'exceeded quota' }])).toBe(false);
+  });
+
+  test('names the pod that fails its probe, and not the one without a node', () => {
+    const failing = podOf('new', unreadySince(60));
+
+    expect(findVersionTrouble([unscheduled, failing], WAIT)?.pod).toBe(failing);
+  });
 });

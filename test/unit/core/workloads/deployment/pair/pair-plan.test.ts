@@ -208,7 +208,7 @@ describe("readiness of the user's canary Deployment", () => {
     [
       'the old pods are gone',
       buildPairDeployment('app:2', { status: { replicas: 3 } }),
-      '1 pods of the old version to terminate',
+      '1 pods of the old ReplicaSet to terminate',
     ],
     ['the new pods are ready', buildPairDeployment('app:2', { status: { readyReplicas: 1 } }), '1 of 2 pods ready'],
   ])("waits for the user's canary Deployment until %s", (_description, pair, waitingFor) => {
