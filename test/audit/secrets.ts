@@ -9,10 +9,16 @@ const MIN_SECRET_LENGTH = 12;
 /** The start of the password is enough, because a message may be cut before it is masked. */
 const PLANTED_PASSWORD_START = PLANTED_PASSWORD.slice(0, 10);
 
+/** A token Secret, which every ServiceAccount has before Kubernetes 1.24, also holds the name of its namespace. */
+const listEncodedValues = (secret: RecordedObject): readonly string[] => {
+  const { type, data = {} } = secret as { type?: string; data?: Record<string, string> };
+  return type === 'kubernetes.io/service-account-token' ? [data['token'] ?? ''] : Object.values(data);
+};
+
 const listSecretValues = ({ objects }: WorldRecord): readonly string[] =>
   objects
     .filter(({ object }) => object.kind === 'Secret')
-    .flatMap(({ object }) => Object.values((object as { data?: Record<string, string> }).data ?? {}))
+    .flatMap(({ object }) => listEncodedValues(object))
     .flatMap((encoded) => [encoded, Buffer.from(encoded, 'base64').toString()])
     .filter((value) => value.length >= MIN_SECRET_LENGTH);
 
