@@ -22,3 +22,12 @@ export const copyDefinitionsForOldest = (source: string, parent: string): string
   }
   return folder;
 };
+
+/**
+ * Against Kubernetes 1.23, kubectl validates by itself. That rejects OpenShift's official CRD, and waits for the OpenAPI
+ * document, which the server rebuilds after each new CRD. A case that asks for validation still gets it.
+ */
+export const withoutClientValidation = (args: readonly string[]): readonly string[] =>
+  isOldestKubernetes() && args.includes('apply') && !args.some((arg) => arg.startsWith('--validate'))
+    ? [...args, '--validate=false']
+    : args;

@@ -21,6 +21,7 @@ import {
 import { readApiServerCertificate, type TokensByUser, writeKeysAndTokens, writeKubeconfigs } from './identity.ts';
 import { enterLinuxNamespace, onParentDisconnect } from './namespace.ts';
 import { buildDefaultCertificateObjects, buildInitialStackObjects } from './objects.ts';
+import { withoutClientValidation } from './oldest.ts';
 import { createProcessSupervisor, type ProcessSupervisor } from './processes.ts';
 import {
   BIN,
@@ -67,9 +68,13 @@ const isApiServerReady = (): Promise<boolean> =>
 const createKubectlRunner =
   (kubeconfig: string): Stack['kubectl'] =>
   async (args, input) => {
-    const running = promisify(execFile)(join(BIN, 'kubectl'), ['--kubeconfig', kubeconfig, ...args], {
-      maxBuffer: 64 * 2 ** 20,
-    });
+    const running = promisify(execFile)(
+      join(BIN, 'kubectl'),
+      ['--kubeconfig', kubeconfig, ...withoutClientValidation(args)],
+      {
+        maxBuffer: 64 * 2 ** 20,
+      },
+    );
     running.child.stdin?.end(input ?? '');
     return (await running).stdout.trim();
   };
