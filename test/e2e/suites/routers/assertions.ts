@@ -32,7 +32,7 @@ const describeWrongSnapshots = (wrongSnapshots: readonly SplitSnapshot[], succes
 /**
  * Asserts that each weight was written in one patch, so that the objects never show an unrequested weight. `weights`
  * are from 0 to 1, in order. Also allowed are 0 at both ends, and a promotion's 100% and then 80% as traffic returns to
- * stable.
+ * stable. After those 80%, a stable whose new pods are slow gets the rest in further steps.
  */
 export const expectAtomicWeightChanges = (
   { claims }: SuiteContext,
@@ -48,10 +48,11 @@ export const expectAtomicWeightChanges = (
     describeWrongSnapshots(allZeroSnapshots, `${snapshots.length} snapshots`),
   );
   const allowed = [0, ...weights, 1, 0.8, ...primingWeights];
-  const unexpectedSnapshots = snapshots.filter(
-    ({ splits }) => !matchesAnyWeight(computeCommonCanaryShare(splits), allowed),
-  );
   const shares = snapshots.map(({ splits }) => computeCommonCanaryShare(splits));
+  const unexpectedSnapshots = snapshots.filter(({ splits }, index) => {
+    const slowStartWeights = containsWeightsInOrder(shares.slice(0, index), [1, 0.8]) ? [0.6, 0.4, 0.2] : [];
+    return !matchesAnyWeight(computeCommonCanaryShare(splits), [...allowed, ...slowStartWeights]);
+  });
   const sharesText = shares.map(formatSharePercent).join(', ');
   claims.claim(
     'each weight change is atomic, so the route never has an unrequested weight',
