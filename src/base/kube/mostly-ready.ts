@@ -18,7 +18,7 @@ export const isDeploymentMostlyReady = ({ status, replicas }: Deployment): boole
   status.updated === status.replicas &&
   isEnoughPods(Math.min(status.ready, status.availableReplicas), replicas);
 
-/** A container that runs for the whole timeout without passing its readiness probe is not waiting for the cluster. */
+/** The pod's age counts, and not its container's, so that every pod of the update is overdue when the wait ends. */
 const isStartOverdue = ({ kind, pod }: PodTrouble, { now, timeoutMs }: PodWait): boolean =>
   kind === 'starting' && now - (Date.parse(pod.metadata.creationTimestamp ?? '') || 0) >= timeoutMs;
 

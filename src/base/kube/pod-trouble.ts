@@ -156,6 +156,12 @@ const diagnoseWaitingContainer = (status: ContainerStatus, reason: string, conte
   };
 };
 
+/** A pod that was never ready has been unready since before its containers started. */
+const wasPodReadySinceStart = (pod: KubeObject, { state }: ContainerStatus): boolean => {
+  const unreadySince = asString(findStatusCondition(pod['status'], 'Ready')?.['lastTransitionTime']);
+  return Date.parse(unreadySince ?? '') > Date.parse(asString(state?.running?.startedAt) ?? '');
+};
+
 const diagnoseContainerState = (status: ContainerStatus, context: PodContext): Diagnosis | null => {
   const { waiting, terminated, running } = status.state ?? {};
   const reason = asString(waiting?.reason);
@@ -164,21 +170,17 @@ const diagnoseContainerState = (status: ContainerStatus, context: PodContext): D
     return { kind: 'failing', text: describeExit(terminated), reason: 'CrashLoopBackOff' };
   if (status.ready === true || running === undefined) return null;
   const text = 'running, not ready';
-  // A pod that was never ready has been unready since before its containers started.
-  const unreadySince = asString(findStatusCondition(context.pod['status'], 'Ready')?.['lastTransitionTime']);
-  const wasReady = Date.parse(unreadySince ?? '') > Date.parse(asString(running.startedAt) ?? '');
-  if (wasReady) return { kind: 'no-longer-ready', text };
+  if (wasPodReadySinceStart(context.pod, status)) return { kind: 'no-longer-ready', text };
   if (describeLastTermination(status) !== '') return { kind: 'failing', text, reason: 'CrashLoopBackOff' };
   return { kind: 'starting', text };
 };
 
-/** True if the pod has not been ready since its containers are, as while a cloud load balancer registers it. */
-const isReadinessGateStillClosed = ({ status }: KubeObject): boolean => {
-  const readTransitionTime = (type: string): number =>
-    Date.parse(asString(findStatusCondition(status, type)?.['lastTransitionTime']) ?? '');
-  const areContainersReady = isConditionTrue(findStatusCondition(status, 'ContainersReady'));
-  return areContainersReady && readTransitionTime('Ready') <= readTransitionTime('ContainersReady');
-};
+/** True if the pod's containers are ready, but the pod never was, as while a cloud load balancer registers it. */
+const isReadinessGateStillClosed = (pod: KubeObject): boolean =>
+  isConditionTrue(findStatusCondition(pod['status'], 'ContainersReady')) &&
+  listContainerStatuses(pod).every(
+    (container) => describeLastTermination(container) === '' && !wasPodReadySinceStart(pod, container),
+  );
 
 const diagnosePod = (context: PodContext): readonly Diagnosis[] => {
   const { pod, pods } = context;

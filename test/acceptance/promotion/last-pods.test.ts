@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
-import { buildCommandInputs, LONG_TIMEOUT } from '../harness/lifecycle.ts';
+import { buildCommandInputs, LONG_TIMEOUT, waitMs } from '../harness/lifecycle.ts';
 import { PAST_POINT_OF_NO_RETURN } from '../harness/log-lines.ts';
 import { expectStatus, readRouteWeights } from '../harness/rollout-control.ts';
 import { GOOD_IMAGE, inShop, onFirstMatchingLine, type ReleaseRun, type Shop, STABLE_IMAGE } from '../harness/shop.ts';
@@ -76,18 +76,21 @@ describe("stable's last pod", () => {
     }),
   );
 
-  test(
-    "is given up on after the user's own deploy step too",
+  test.for([
+    ['resume', 'promoted', 1],
+    ['abort', 'halted', 0],
+  ] as const)("is missing after the user's own deploy step, so %s ends as %s", ([command, status, warnings]) =>
     inShop(EIGHT_PODS, async (shop) => {
       await shop.release({ ...INPUTS, until: 'promotion' }, LONG_TIMEOUT);
       annotateLastPod(shop, 'checkout', STUCK_CREATING);
       const stable = JSON.stringify(shop.object('Deployment', 'checkout'));
       shop.cluster.apply([JSON.parse(stable.replaceAll(STABLE_IMAGE, GOOD_IMAGE))]);
-      const resumed = await shop.release(buildCommandInputs('resume'), LONG_TIMEOUT);
+      await waitMs(10_000);
+      const job = await shop.release(buildCommandInputs(command), LONG_TIMEOUT);
 
-      expectStatus(resumed, 'promoted', 'completed', 0);
-      expect(listPodWarnings(resumed)).toHaveLength(1);
-    }),
+      expect(job.outputs['status'], job.stdout).toBe(status);
+      expect(listPodWarnings(job)).toHaveLength(warnings);
+    })(),
   );
 });
 

@@ -36,7 +36,7 @@ const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation,
   const { reason, promotion } = rollout;
   if (reason === null) return finishPromotion(rollout, now);
   const wasInterrupted = observation.stable?.hasNewVersion === true && promotion.haltReason?.code === 'cancelled';
-  const canFinish = (isStableUpdated(observation) || wasInterrupted) && !wasUpdatedStableRejected(rollout);
+  const canFinish = (observation.progress?.kind === 'done' || wasInterrupted) && !wasUpdatedStableRejected(rollout);
   if (reason.code === 'superseded' && canFinish) return finishPromotion(rollout, now);
   return undoPromotion(rollout, reason, now);
 };
@@ -49,8 +49,9 @@ const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation,
 const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason } = rollout;
   const { haltReason } = rollout.promotion;
-  if (isStableUpdated(observation) && (reason === null || !wasUpdatedStableRejected(rollout)))
-    return finishPromotion(rollout, now);
+  if (reason === null && isStableUpdated(observation)) return finishPromotion(rollout, now);
+  // Only a stable with all its pods outweighs a reason to stop.
+  if (observation.progress?.kind === 'done' && !wasUpdatedStableRejected(rollout)) return finishPromotion(rollout, now);
   const { stable } = observation;
   const runsOtherVersion = stable !== null && stable.hasNewVersion !== true;
   if (reason?.isRevert === true && runsOtherVersion) return undoPromotion(rollout, reason, now);

@@ -218,8 +218,10 @@ const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promis
   const result = await runPlannedHelmUpgradeOrRollback(context, helmPlan);
   if (result.kind !== 'failed') return result;
   // With `--wait`, Helm times out on a pod that the cluster holds back, and does not say why.
-  const blockedPod = await describeBlockedPod(context, context.stable);
-  const cause = blockedPod === null ? '' : `. The cluster does not start ${blockedPod}`;
+  const hasWaited = findHelmClientForPlannedRelease(context)?.command.hasFlag('--wait', ...ROLLBACK_ON_FAILURE_FLAGS);
+  const blockedPod = hasWaited ? await describeBlockedPod(context, context.stable) : null;
+  const cause =
+    blockedPod === null ? '' : `. Helm waits for stable's pods, and the cluster does not start ${blockedPod}`;
   return classifyHelmFailure(context, `${result.reason.text}${cause}`);
 };
 

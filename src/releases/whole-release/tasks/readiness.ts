@@ -94,6 +94,9 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
       missingPodsSince.delete(key);
       return { kind: 'done', note: formatMissingPodsWarning(name, why) };
     }
+    // A failed list of the pods does not restart the wait.
+    if (pods.length === 0 && missingPodsSince.has(key) && elapsedMs < limitMs)
+      return { kind: 'waiting', why: `${name} (${why})` };
     missingPodsSince.delete(key);
     if (readiness.kind === 'failed' || permanentFailure !== null)
       return createTaskFailure(code, `${name} did not become ready (${why})`);

@@ -20,10 +20,11 @@ const unreadySince = (seconds: number) => ({
   ...inState({ running: { startedAt: at(5) } }),
   conditions: [{ type: 'Ready', status: 'False', reason: 'ContainersNotReady', lastTransitionTime: at(seconds) }],
 });
-const withReadyContainers = (reason?: string, unreadyAt = 60) => ({
+const withReadyContainers = (reason?: string, unreadyAt = 60, restartCount = 0) => ({
+  containerStatuses: [{ name: 'web', ready: true, restartCount, state: { running: { startedAt: at(5) } } }],
   phase: 'Running',
   conditions: [
-    { type: 'ContainersReady', status: 'True', lastTransitionTime: at(10) },
+    { type: 'ContainersReady', status: 'True' },
     { type: 'Ready', status: 'False', reason, lastTransitionTime: at(unreadyAt) },
   ],
 });
@@ -41,6 +42,7 @@ test.each<[string, string | null, object]>([
   ['has a mistyped tag', 'version', waitingFor('ErrImagePull', 'manifest unknown')],
   ['fails its readiness probe after serving', 'version', unreadySince(60)],
   ['fails a readiness gate', 'version', withReadyContainers('ReadinessGatesNotReady')],
+  ['waits for its readiness gate after a crash', 'version', withReadyContainers('ReadinessGatesNotReady', 3, 1)],
   ['filled its emptyDir', 'version', evictedByNode('Usage of EmptyDir volume "tmp" exceeds the limit "1Gi". ')],
   ['still waits for its readiness gate', null, withReadyContainers('ReadinessGatesNotReady', 0)],
   ['has not been ready yet', null, unreadySince(0)],
