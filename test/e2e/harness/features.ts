@@ -4,6 +4,7 @@ import type { SuiteAssertions } from './claims.ts';
 /** The features that some cases need and the oldest supported Kubernetes lacks, with the version that turns them on. */
 const FIRST_VERSION_BY_FEATURE = {
   fieldValidation: '1.25',
+  persistentVolumeClaimRetentionPolicy: '1.27',
   ValidatingAdmissionPolicy: '1.30',
   'preStop.sleep': '1.30',
 } as const;

@@ -1,7 +1,9 @@
 // Checks that rollbacks, recoveries, hooks and pruning never delete an object that may hold data.
+
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { buildDeploymentManifest, buildServiceManifest } from '../../../sandbox/manifests.ts';
+import { isLeftOutOnOldest } from '../../harness/features.ts';
 import { getHelmBinaryFolder, type HelmApp, type HelmCase, PROMOTED_OUTCOME, waitForCondition } from './app.ts';
 
 const DATABASE_OBJECTS = 'pvc/uploads statefulset/db secret/db service/db';
@@ -188,6 +190,7 @@ const runRollbackHooksCase = async (app: HelmApp): Promise<void> => {
 };
 
 const runPruneCase = async (app: HelmApp): Promise<void> => {
+  if (isLeftOutOnOldest(app.context.claims, 'prune', 'persistentVolumeClaimRetentionPolicy')) return;
   const renderChart = async (tag: string): Promise<string> =>
     (await app.helm('template', app.chart, '--set', `tag=${tag}`)).output;
   await app.kubectl(['apply', '-f', '-'], await renderChart('v1'));
