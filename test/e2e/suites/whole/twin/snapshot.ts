@@ -13,9 +13,9 @@ interface ListedObject {
 const KINDS = 'configmaps,secrets,services,deployments,jobs,leases,httproutes,roles';
 /**
  * Helm's history is compared through Helm. The record for `command: rollback` and the release history are meant to stay.
- * Before Kubernetes 1.24, each namespace has a token Secret with a random name.
+ * Before Kubernetes 1.24, each ServiceAccount has a token Secret with a random name.
  */
-const IGNORED_OBJECTS = /^sh\.helm\.release\.|^(?:web|api)-rollback-|^canary-history-|^default-token-/;
+const IGNORED_OBJECTS = /^sh\.helm\.release\.|^(?:web|api)-rollback-|^canary-history-|^(?:default|releaser)-token-/;
 const SERVER_SET_FIELDS = /\.(?:status|clusterIPs?|uid|resourceVersion|creationTimestamp|generation)$|controller-uid$/;
 /** These annotations are meant to stay after a release. Any other annotation of the action is a leftover. */
 const RECORD_ANNOTATIONS =
