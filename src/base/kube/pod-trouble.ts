@@ -178,9 +178,9 @@ const diagnoseContainerState = (status: ContainerStatus, context: PodContext): D
 /** True if the pod's containers are ready, but the pod never was, as while a cloud load balancer registers it. */
 const isReadinessGateStillClosed = (pod: KubeObject): boolean =>
   isConditionTrue(findStatusCondition(pod['status'], 'ContainersReady')) &&
-  listContainerStatuses(pod).every(
-    (container) => describeLastTermination(container) === '' && !wasPodReadySinceStart(pod, container),
-  );
+  listContainerStatuses(pod)
+    .filter(({ state }) => state?.running !== undefined)
+    .every((container) => describeLastTermination(container) === '' && !wasPodReadySinceStart(pod, container));
 
 const diagnosePod = (context: PodContext): readonly Diagnosis[] => {
   const { pod, pods } = context;

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
-import { buildCommandInputs, LONG_TIMEOUT, waitMs } from '../harness/lifecycle.ts';
+import { buildCommandInputs, buildNumberedRun, LONG_TIMEOUT, NEXT_IMAGE, waitMs } from '../harness/lifecycle.ts';
 import { PAST_POINT_OF_NO_RETURN } from '../harness/log-lines.ts';
 import { expectStatus, readRouteWeights } from '../harness/rollout-control.ts';
 import { GOOD_IMAGE, inShop, onFirstMatchingLine, type ReleaseRun, type Shop, STABLE_IMAGE } from '../harness/shop.ts';
@@ -24,6 +24,13 @@ const annotateLastPod = ({ cluster }: Shop, app: string, annotations: Record<str
       metadata.annotations = { ...metadata.annotations, ...annotations };
   });
   for (const listener of controllers) listeners.add(listener);
+};
+
+const deployWithStuckPod = async (shop: Shop) => {
+  annotateLastPod(shop, 'checkout', STUCK_CREATING);
+  const stable = JSON.stringify(shop.object('Deployment', 'checkout'));
+  shop.cluster.apply([JSON.parse(stable.replaceAll(STABLE_IMAGE, GOOD_IMAGE))]);
+  await waitMs(10_000);
 };
 
 const listPodWarnings = ({ result }: ReleaseRun) =>
@@ -82,15 +89,25 @@ describe("stable's last pod", () => {
   ] as const)("is missing after the user's own deploy step, so %s ends as %s", ([command, status, warnings]) =>
     inShop(EIGHT_PODS, async (shop) => {
       await shop.release({ ...INPUTS, until: 'promotion' }, LONG_TIMEOUT);
-      annotateLastPod(shop, 'checkout', STUCK_CREATING);
-      const stable = JSON.stringify(shop.object('Deployment', 'checkout'));
-      shop.cluster.apply([JSON.parse(stable.replaceAll(STABLE_IMAGE, GOOD_IMAGE))]);
-      await waitMs(10_000);
+      await deployWithStuckPod(shop);
       const job = await shop.release(buildCommandInputs(command), LONG_TIMEOUT);
 
       expect(job.outputs['status'], job.stdout).toBe(status);
       expect(listPodWarnings(job)).toHaveLength(warnings);
     })(),
+  );
+
+  test(
+    'does not block the next release after a deploy step that came late',
+    inShop(EIGHT_PODS, async (shop) => {
+      await shop.release({ ...INPUTS, until: 'promotion' }, buildNumberedRun(42));
+      const resumed = await shop.release(buildCommandInputs('resume'), buildNumberedRun(42));
+      expectStatus(resumed, 'halted', 'stable-not-updated', 1);
+      await deployWithStuckPod(shop);
+      const next = await shop.release({ ...INPUTS, image: NEXT_IMAGE, until: 'promotion' }, buildNumberedRun(43));
+
+      expectStatus(next, 'paused', 'paused', 0);
+    }),
   );
 });
 

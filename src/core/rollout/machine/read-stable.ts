@@ -1,7 +1,7 @@
 // Implements the `read-stable` stage. When a promotion that has begun is resumed or aborted, the version that stable
 // runs decides whether it is finished or undone.
 
-import type { Observation } from '../../../base/model/observation.ts';
+import { findMissingPods, type Observation } from '../../../base/model/observation.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableOnOldVersion } from '../../../base/model/serving.ts';
@@ -41,6 +41,11 @@ const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation,
   return undoPromotion(rollout, reason, now);
 };
 
+/** Stable's missing pods may be about to fail, so they are not waited for after a failed update or a request to stop. */
+const canAwaitLastPods = ({ reason, promotion }: Rollout): boolean =>
+  reason === null ||
+  (reason.code === 'superseded' && reason.isRevert !== true && promotion.haltReason?.code !== 'promote-failed');
+
 /**
  * Decides how a rollout continues after `until: promotion`. The user's deploy step or GitOps controller updates stable,
  * and the action never does. The new version may already be committed to Git, so even a newer release waits for it to
@@ -49,9 +54,8 @@ const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation,
 const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason } = rollout;
   const { haltReason } = rollout.promotion;
-  if (reason === null && isStableUpdated(observation)) return finishPromotion(rollout, now);
-  // Only a stable with all its pods outweighs a reason to stop.
-  if (observation.progress?.kind === 'done' && !wasUpdatedStableRejected(rollout)) return finishPromotion(rollout, now);
+  const isUpdated = canAwaitLastPods(rollout) ? isStableUpdated(observation) : observation.progress?.kind === 'done';
+  if (isUpdated && (reason === null || !wasUpdatedStableRejected(rollout))) return finishPromotion(rollout, now);
   const { stable } = observation;
   const runsOtherVersion = stable !== null && stable.hasNewVersion !== true;
   if (reason?.isRevert === true && runsOtherVersion) return undoPromotion(rollout, reason, now);
@@ -64,9 +68,11 @@ const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observa
     return undoPromotion(rollout, stopReason, now);
   if (stopReason.code === 'hold-expired' && stable?.hasNewVersion === true && !rollout.control.isSampleOnly)
     return waitForDeployStep(rollout, now);
+  const missingPods = findMissingPods(observation.progress);
+  const state = missingPods === null ? 'cannot take the traffic' : `lacks pods (${missingPods.text})`;
   const text = runsOtherVersion
     ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run `command: abort`'
-    : 'Stable cannot take the traffic, so traffic is unchanged. Deploy the old version or a fix to stable, then run `command: abort`';
+    : `Stable ${state}, so traffic is unchanged. Deploy the old version or a fix to stable, then run \`command: abort\``;
   return enterTerminalPhase(
     rollout,
     'halted',

@@ -218,10 +218,12 @@ const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promis
   const result = await runPlannedHelmUpgradeOrRollback(context, helmPlan);
   if (result.kind !== 'failed') return result;
   // With `--wait`, Helm times out on a pod that the cluster holds back, and does not say why.
-  const hasWaited = findHelmClientForPlannedRelease(context)?.command.hasFlag('--wait', ...ROLLBACK_ON_FAILURE_FLAGS);
-  const blockedPod = hasWaited ? await describeBlockedPod(context, context.stable) : null;
+  const mayHaveWaited =
+    helmPlan.rollbackTo === undefined &&
+    findHelmClientForPlannedRelease(context)?.command.hasFlag('--wait', ...ROLLBACK_ON_FAILURE_FLAGS);
+  const blockedPod = mayHaveWaited ? await describeBlockedPod(context, context.stable) : null;
   const cause =
-    blockedPod === null ? '' : `. Helm waits for stable's pods, and the cluster does not start ${blockedPod}`;
+    blockedPod === null ? '' : `. Helm may have waited for a pod that the cluster holds back (${blockedPod})`;
   return classifyHelmFailure(context, `${result.reason.text}${cause}`);
 };
 
