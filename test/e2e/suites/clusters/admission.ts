@@ -20,7 +20,7 @@ const runResourceQuotaCase = (context: ClusterCaseContext): Promise<ClusterCaseO
       container: { resources: { requests: { cpu: '50m' } } },
     }),
     reasonCode: 'policy-mismatch',
-    text: 'pods: 4 pods more, 3 pods of 6 pods left',
+    text: 'pods: 4 pods needed, 3 pods of 6 pods left',
     allow: 'ResourceQuota/team',
   });
 };

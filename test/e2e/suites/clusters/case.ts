@@ -7,6 +7,7 @@ import {
 } from '../../harness/action.ts';
 import { readAuditEvents, selectWriteEvents } from '../../harness/audit.ts';
 import { type E2eCase, expectRunStatus, expectStablePromoted } from '../../harness/case.ts';
+import type { KubernetesFeature } from '../../harness/features.ts';
 import type { KubeObject } from '../../harness/json.ts';
 import { expectNoLeftoverObjects } from '../../harness/leftovers.ts';
 import { buildImageRef } from '../../harness/objects.ts';
@@ -67,6 +68,8 @@ export interface ClusterCase {
    * True if the short form runs the case too, because only a real API server or its controllers can show the behaviour.
    */
   readonly isShort?: boolean;
+  /** A feature for lack of which `--oldest` leaves the case out. */
+  readonly needs?: KubernetesFeature;
   readonly run: (context: ClusterCaseContext) => Promise<ClusterCaseOutcome>;
 }
 

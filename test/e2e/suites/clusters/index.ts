@@ -1,5 +1,6 @@
 import { deleteCostlyObjects } from '../../harness/abandon.ts';
 import type { SuiteAssertions } from '../../harness/claims.ts';
+import { isLeftOutOnOldest } from '../../harness/features.ts';
 import { createSemaphore } from '../../harness/semaphore.ts';
 import type { SuiteContext } from '../../harness/shop.ts';
 import type { E2eSuite } from '../../harness/suite.ts';
@@ -88,10 +89,10 @@ const runClusterCase = async (
   return [check, description, outcome.behaviour, `${outcome.outcome}${failures}`, outcome.override];
 };
 
-const selectCases = ({ full, only }: SuiteContext): readonly ClusterCase[] =>
+const selectCases = ({ full, only, claims }: SuiteContext): readonly ClusterCase[] =>
   CASES.filter((clusterCase) =>
     only.length > 0 ? only.includes(clusterCase.name) : full || clusterCase.isShort === true,
-  );
+  ).filter(({ name, needs }) => needs === undefined || !isLeftOutOnOldest(claims, name, needs));
 
 const runCasesConcurrently = async (
   context: SuiteContext,

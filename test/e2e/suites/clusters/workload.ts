@@ -231,6 +231,7 @@ export const workloadCases: readonly ClusterCase[] = [
     check: 'volumes',
     name: 'volume-rwop',
     description: 'stable mounts a ReadWriteOncePod claim',
+    needs: 'ReadWriteOncePod',
     run: createVolumeRejectionRunner('ReadWriteOncePod'),
   },
   {
