@@ -1,8 +1,10 @@
 // The cluster under test, reached only through kubectl and the KUBECONFIG of this process.
+
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { waitForCrds } from '../stack/established.ts';
 import { BIN, getManifestsFolder } from '../stack/settings.ts';
 import type { PushedImages } from './images.ts';
 
@@ -50,7 +52,7 @@ export const installPlatform = async (images: PushedImages): Promise<void> => {
   const crd = await runClusterKubectl(['get', 'crd', 'httproutes.gateway.networking.k8s.io', '--ignore-not-found']);
   if (crd === '') {
     await runClusterKubectl(['apply', '--server-side', '-f', getManifestsFolder('gatewayapi')]);
-    await runClusterKubectl(['wait', '--for=condition=Established', 'crd', '--all']);
+    await waitForCrds(runClusterKubectl);
   }
   await runClusterKubectl(['apply', '-f', '-'], renderPlatformManifest(images));
   for (const name of ['traefik', 'prometheus'])

@@ -1,6 +1,8 @@
 // Cases whose deploy step is not `helm` or `kubectl apply`: a GitOps commit, a moving tag and an operator. Another case
 // has its route in the gateway's namespace. No Argo CD or operator runs, so each case makes their write itself.
+
 import type { ActionInputs } from '../harness/action.ts';
+import { waitForCrds } from '../stack/established.ts';
 import {
   expectAllServedByVersion,
   expectNoFailedSamples,
@@ -117,7 +119,7 @@ const deployOwnedByOperator = async (namespace: string, images: PushedImages): P
       spec: { ...APP_CRD_SPEC, versions },
     },
   ]);
-  await runClusterKubectl(['wait', '--for=condition=Established', `crd/${metadata.name}`]);
+  await waitForCrds(runClusterKubectl);
   const owner = { apiVersion: 'platform.example/v1', kind: 'App' };
   await applyObjects(namespace, [{ ...owner, metadata: { name: 'benefits' } }]);
   const uid = await runClusterKubectl([

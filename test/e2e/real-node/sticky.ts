@@ -1,7 +1,9 @@
 // Cases for `sticky: true` with clients that keep cookies. A rollback is followed by a good release with the same
 // clients.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActionInputs } from '../harness/action.ts';
+import { waitForCrds } from '../stack/established.ts';
 import { getManifestsFolder } from '../stack/settings.ts';
 import type { RequestSample } from './apps/client/client.ts';
 import { expectAllServedByVersion, expectNoFailedSamples, expectReleaseOutcome } from './assertions.ts';
@@ -112,7 +114,7 @@ const STICKY_TRAEFIK_NAMESPACE = getCaseNamespaceName('sticky-traefik');
 
 const runStickyTraefikServiceCase = async (scene: CaseNamespace): Promise<void> => {
   await runClusterKubectl(['apply', '--server-side', '-f', getManifestsFolder('traefik')]);
-  await runClusterKubectl(['wait', '--for=condition=Established', 'crd', '--all']);
+  await waitForCrds(runClusterKubectl);
   await scene.kubectl(['delete', 'httproute/checkout']);
   const values = { namespace: STICKY_TRAEFIK_NAMESPACE, traefik: scene.images.byDigest('traefik') };
   await scene.kubectl(['apply', '-f', '-'], renderManifestFile('sticky-traefik.yaml', values));

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { waitForCrds } from './established.ts';
 import type { ProcessSupervisor } from './processes.ts';
 import {
   BIN,
@@ -61,6 +62,6 @@ export const startFlaggerAndArgoRollouts = async (stack: Stack): Promise<void> =
     ['apply', '--server-side', '--force-conflicts', ...definitions, '-f', '-'],
     JSON.stringify(namespace),
   );
-  await stack.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=60s']);
+  await waitForCrds(stack.kubectl);
   await Promise.all([startRivalController(stack, 'flagger'), startRivalController(stack, 'argo-rollouts')]);
 };

@@ -18,6 +18,7 @@ import {
   startPrometheus,
   startTraefik,
 } from './components.ts';
+import { waitForCrds } from './established.ts';
 import { readApiServerCertificate, type TokensByUser, writeKeysAndTokens, writeKubeconfigs } from './identity.ts';
 import { enterLinuxNamespace, onParentDisconnect } from './namespace.ts';
 import { buildDefaultCertificateObjects, buildInitialStackObjects } from './objects.ts';
@@ -113,7 +114,7 @@ const startDataPlane = async (
     getManifestsFolder(name),
   ]);
   await kubectl(['apply', '--server-side', ...definitions]);
-  await kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=30s']);
+  await waitForCrds(kubectl);
   const list = {
     apiVersion: 'v1',
     kind: 'List',

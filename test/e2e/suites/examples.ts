@@ -6,6 +6,7 @@ import { EXAMPLES_ROOT, type Example, listGrantedRules, readAllExamples } from '
 import { isLeftOutOnOldest } from '../harness/features.ts';
 import type { SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
+import { waitForCrds } from '../stack/established.ts';
 import { BIN, getManifestsFolder } from '../stack/settings.ts';
 
 const NAMESPACE = 'shop';
@@ -66,7 +67,7 @@ export const examplesSuite: E2eSuite = {
   run: async (context) => {
     const { kubectl } = context.stack;
     await kubectl(['apply', '--server-side', '-f', getManifestsFolder('istio')]);
-    await kubectl(['wait', '--for=condition=Established', '--timeout=60s', '-f', getManifestsFolder('istio')]);
+    await waitForCrds(kubectl);
     const items = [NAMESPACE, 'istio-system'].map((name) => ({
       apiVersion: 'v1',
       kind: 'Namespace',

@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { waitForCrds } from '../established.ts';
 import { BIN, getManifestsFolder } from '../settings.ts';
 import type { Stack } from '../stack.ts';
 
@@ -23,7 +24,7 @@ export const isLoopbackEndpointOk = async (port: number, path: string): Promise<
 export const installCrdFolder = async ({ kubectl }: Stack, name: string): Promise<void> => {
   const definitions = ['-f', getManifestsFolder(name)];
   await kubectl(['apply', '--server-side', ...definitions]);
-  await kubectl(['wait', '--for=condition=Established', ...definitions, '--timeout=30s']);
+  await waitForCrds(kubectl);
 };
 
 export const applyStackObjects = async ({ kubectl }: Stack, items: readonly object[]): Promise<void> => {

@@ -1,5 +1,6 @@
 import { buildAppDeployment, buildHttpService } from '../../harness/objects.ts';
 import { consulServiceSplitterCrd } from '../../schemas/consul.ts';
+import { waitForCrds } from '../../stack/established.ts';
 import { applyStackObjects } from '../../stack/meshes/mesh.ts';
 import { type ClusterCase, type ClusterCaseContext, type ClusterCaseOutcome, runRejectionCase } from './case.ts';
 import { buildForeignObject } from './surroundings.ts';
@@ -13,7 +14,7 @@ const CONNECT_SERVICE_ANNOTATION = 'consul.hashicorp.com/connect-service';
 const runConsulAnnotationCase = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace, stack } = context;
   await applyStackObjects(stack, [consulServiceSplitterCrd]);
-  await stack.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=60s']);
+  await waitForCrds(stack.kubectl);
   return runRejectionCase(context, {
     objects: [
       buildAppDeployment({

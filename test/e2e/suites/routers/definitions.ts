@@ -1,5 +1,6 @@
 import type { SuiteContext } from '../../harness/shop.ts';
 import { UNOFFICIAL_CRDS } from '../../schemas/index.ts';
+import { waitForCrds } from '../../stack/established.ts';
 import { isStackRouterName, STACK_ROUTERS } from '../../stack/routers/index.ts';
 import { getManifestsFolder } from '../../stack/settings.ts';
 import type { RouterDataPlane } from './case.ts';
@@ -14,7 +15,7 @@ export const installRouterCrds = async (context: SuiteContext): Promise<void> =>
   await kubectl(['apply', '--server-side', ...files]);
   const unofficialCrdList = { apiVersion: 'v1', kind: 'List', items: UNOFFICIAL_CRDS };
   await kubectl(['apply', '--server-side', '-f', '-'], JSON.stringify(unofficialCrdList));
-  await kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=60s']);
+  await waitForCrds(kubectl);
 };
 
 /** Starts the routers that the cases need. Traefik is always running. */

@@ -1,4 +1,5 @@
 // Gives one history its namespace, and does there what the team and its workflows do.
+
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
@@ -7,6 +8,7 @@ import { startCrashProxy } from '../../../harness/crash-proxy.ts';
 import { getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
 import { apiPaths } from '../../../harness/kube.ts';
 import type { SuiteContext } from '../../../harness/shop.ts';
+import { waitForCrds } from '../../../stack/established.ts';
 import { API_URL } from '../../../stack/settings.ts';
 import { type HelmApp, openHelmApp, waitForCondition } from '../app.ts';
 import {
@@ -68,7 +70,7 @@ export const installSharedObjects = async ({ stack }: SuiteContext): Promise<voi
     allowVolumeExpansion: true,
   };
   await stack.kubectl(['apply', '-f', '-'], toListJson([definition, storageClass]));
-  await stack.kubectl(['wait', '--for=condition=Established', `crd/${definition.metadata.name}`]);
+  await waitForCrds(stack.kubectl);
   // The API server answers the first requests for a new kind with 429 while it fills its cache. kubectl waits for that.
   await stack.kubectl(['get', definition.metadata.name, '--all-namespaces']);
 };
