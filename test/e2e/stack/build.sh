@@ -10,6 +10,7 @@
 #   build.sh skipperproxy skipper                  Skipper, compiled, with its CRD
 #   build.sh routers          after tier 1: CRDs of the routers that have no data plane here; takes seconds
 #   build.sh rivals           Flagger and Argo Rollouts, for npx node test/bench/rivals.ts; takes 4 more minutes
+#   build.sh gitops           Argo CD and Flux's kustomize-controller, both compiled, with Redis, kustomize and Helmfile
 #   build.sh proxies          nginx and HAProxy, from Debian's packages; takes seconds
 #   build.sh prometheus3 histograms   Prometheus 3 and an app with native histograms, both compiled
 #   build.sh oldest           the control plane of the oldest supported Kubernetes, for npm run e2e -- --oldest
@@ -53,6 +54,11 @@ declare -A PIN=(
   [histograms]=1.23.2   # client_golang
   [flagger]=1.44.0
   [argo]=1.9.1
+  [argocd]=3.2.12 # later versions keep gitops-engine outside their Go module
+  [flux]=1.9.6    # kustomize-controller
+  [redis]=8.8.0   # conda-forge
+  [kustomize]=5.8.1 # conda-forge
+  [helmfile]=1.5.2  # conda-forge
   [actionlint]=1.7.12 # conda-forge
   [act]=0.2.87        # conda-forge
 )
@@ -60,6 +66,7 @@ TIER1=(etcd kubernetes gatewayapi tcproute kwok traefik traefikcrds)
 MESHES=(istio contour envoy)
 ROUTERS=(knative smi apisix openshift emissary f5 skipper)
 RIVALS=(flagger argo)
+GITOPS=(argocd redis flux kustomize helmfile)
 TOOLS=(actionlint act)
 
 BIN=${CANARY_STACK_BIN:-$HOME/.cache/canary-rollout-stack/bin}
@@ -356,6 +363,43 @@ build_argo() {
   manifests argo "$source"/manifests/crds/*-crd.yaml
 }
 
+# Argo CD's own main package links all eleven of its programs. This one has the two that sync an Application.
+build_argocd() {
+  copy_sources "$(module_dir "github.com/argoproj/argo-cd/v3@v$1")"
+  cat >cmd/main.go <<'EOF'
+package main
+
+import (
+	controller "github.com/argoproj/argo-cd/v3/cmd/argocd-application-controller/commands"
+	reposerver "github.com/argoproj/argo-cd/v3/cmd/argocd-repo-server/commands"
+	"github.com/spf13/cobra"
+)
+
+func main() {
+	root := &cobra.Command{}
+	root.AddCommand(controller.NewCommand(), reposerver.NewCommand())
+	cobra.CheckErr(root.Execute())
+}
+EOF
+  compile_quickly "$BIN/argocd" ./cmd "-X github.com/argoproj/argo-cd/v3/common.version=$1"
+  manifests argocd manifests/crds/*-crd.yaml
+}
+
+# Only the CRDs of source-controller are installed, because the module proxy refuses its fluxcd/pkg/artifact 0.18.3.
+build_flux() {
+  copy_sources "$(module_dir "github.com/fluxcd/kustomize-controller@v$1")"
+  go mod edit -dropreplace github.com/fluxcd/kustomize-controller/api
+  compile_quickly "$BIN/kustomize-controller" .
+  manifests flux config/crd/bases/*.yaml "$(module_dir "github.com/fluxcd/source-controller@v$1")"/config/crd/bases/*.yaml
+}
+
+build_redis() {
+  rm -rf "$BIN/redis"
+  install_conda "$BIN/redis" "redis-server=$1"
+}
+
+build_kustomize() { conda_programs "kustomize=$1" kustomize; }
+build_helmfile() { conda_programs "helmfile=$1" helmfile; }
 build_actionlint() { conda_programs "actionlint=$1" actionlint; }
 build_act() { conda_programs "act=$1" act; }
 
@@ -428,9 +472,10 @@ main() {
       meshes) wanted+=("${MESHES[@]}") ;;
       routers) wanted+=("${ROUTERS[@]}") ;;
       rivals) wanted+=("${RIVALS[@]}") ;;
+      gitops) wanted+=("${GITOPS[@]}") ;;
       tools) wanted+=("${TOOLS[@]}") ;;
       *)
-        [ -n "${PIN[$argument]:-}" ] || { echo "unknown component: $argument (known: tier1 meshes routers rivals tools ${!PIN[*]})" >&2; exit 2; }
+        [ -n "${PIN[$argument]:-}" ] || { echo "unknown component: $argument (known: tier1 meshes routers rivals gitops tools ${!PIN[*]})" >&2; exit 2; }
         wanted+=("$argument")
         ;;
     esac
