@@ -185,7 +185,7 @@ inputs:
     description: How long a step waits for approval before rolling back.
     required: false
   until:
-    description: The weight, or `promotion`, at which the job ends as `paused` for a later job to `resume`.
+    description: With `verdict`, the step only tests the canary and ends as `passed`, so that your own tool can deploy. With a weight or `promotion`, it ends as `paused` for a later job to `resume`.
     required: false
   hold:
     description: How long a rollout may stay paused before it is rolled back, and how long a failed canary is kept.
@@ -310,7 +310,7 @@ inputs:
     required: false
 outputs:
   status:
-    description: "The outcome: `promoted`, `unchanged`, `planned`, `paused`, `accepted`, `rolled-back`, `aborted`, `halted` or `rejected`."
+    description: "The outcome: `promoted`, `passed`, `unchanged`, `planned`, `paused`, `accepted`, `rolled-back`, `aborted`, `halted` or `rejected`."
   reason-code:
     description: The cause, as a stable code for scripts.
   reason:

@@ -12,6 +12,7 @@ import type { Plan } from '../base/model/plan.ts';
 import type { WorkloadStage } from '../base/model/rollout.ts';
 import type { Target } from '../base/model/target.ts';
 import { toTrafficSplit } from '../base/model/traffic.ts';
+import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
@@ -42,7 +43,7 @@ export interface DryRunInput {
   readonly plan: Plan;
 }
 
-const listWorkloadOperationsToDryRun = ({ target, capabilities, steps }: Plan): readonly WorkloadStage[] => {
+const listWorkloadOperationsToDryRun = ({ target, capabilities, steps, policy }: Plan): readonly WorkloadStage[] => {
   const { updatesStable } = getWorkloadKind(target);
   const stages: WorkloadStage[] = [];
   if (target.autoscaler !== null) stages.push({ kind: 'hold-autoscaler' });
@@ -51,7 +52,7 @@ const listWorkloadOperationsToDryRun = ({ target, capabilities, steps }: Plan): 
   if (!updatesStable) stages.push({ kind: 'pin' });
   if (target.preview?.pod != null) stages.push({ kind: 'preview' });
   stages.push({ kind: 'canary', replicas: capabilities.splitUnit === 'pods' ? 0 : (steps[0]?.canaryReplicas ?? 1) });
-  if (updatesStable) stages.push({ kind: 'update-stable' });
+  if (updatesStable && !endsAtVerdict({ policy })) stages.push({ kind: 'update-stable' });
   return stages;
 };
 

@@ -53,7 +53,7 @@ export const getClusterReleaseStatus = (subject: ReportSubject): ClusterReleaseS
   }
   const status = getOutcomeStatus(subject);
   if (status === 'planned' || status === 'accepted') return null;
-  if (status === 'promoted' || status === 'unchanged') return 'done';
+  if (status === 'promoted' || status === 'passed' || status === 'unchanged') return 'done';
   return status === 'paused' ? 'waiting' : status;
 };
 

@@ -4,6 +4,7 @@ import { getNextStepForReason } from '../base/findings/advice-by-reason.ts';
 import { getLeadMember } from '../base/model/group.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { PodNote } from '../base/model/outcome.ts';
+import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { PodDiagnostics } from '../base/model/pod-diagnostics.ts';
 import type { ReasonCode } from '../base/model/reason.ts';
 import type { Rollout } from '../base/model/rollout.ts';
@@ -57,6 +58,7 @@ import { buildSearchScopeSection } from './searched.ts';
 import { renderDryRunResults, renderRolloutNameAndVersionsLine, renderRolloutStatusParagraphs } from './sections.ts';
 import { findReportedRollout, type ReportSubject } from './subject.ts';
 import { renderStepTable } from './table.ts';
+import { NOTHING_TESTED_NOTE } from './until-verdict.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { buildCheckWorkflowsSection, describeRunningChecks } from './workflows.ts';
 
@@ -156,11 +158,12 @@ const buildFirstReleaseSections = (
 ): readonly (ReportSection | null)[] => [
   buildReportSection(null, [
     toMarkdown(
-      inlineText`${inlineCode(`${subject.namespace}/${subject.deployment}`)} · ${joinInline(subject.images.map(inlineCode), ', ')}`,
+      inlineText`${inlineCode(`${subject.namespace}/${subject.deployment}`)}${subject.images.length === 0 ? '' : ' · '}${joinInline(subject.images.map(inlineCode), ', ')}`,
     ),
   ]),
   buildReportSection(null, [
-    status === 'planned' || status === 'promoted' ? null : renderWhatToDoNextAdvice(reason.code),
+    status === 'planned' || isPromotedOrPassed(status) ? null : renderWhatToDoNextAdvice(reason.code),
+    status === 'passed' ? NOTHING_TESTED_NOTE : null,
     status === 'rolled-back' ? ROLLBACK_DOCS_HINT : null,
   ]),
   buildHelmOrApplyChangesSection(wholeRelease),

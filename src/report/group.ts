@@ -2,6 +2,7 @@
 
 import { findMemberByName, listNamedDeployments } from '../base/model/group.ts';
 import type { PlanDetails } from '../base/model/outcome.ts';
+import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatRate, formatWeight } from '../base/util/format.ts';
@@ -56,8 +57,8 @@ const describeEndedMember = (member: Rollout, verb: string, members: readonly Ro
 const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): InlineText => {
   const { phase, promotion, control } = member;
   const weight = `canary at ${formatWeight(getNewVersionWeight(member) ?? 0)}`;
-  if (phase === 'promoted')
-    return inlineText`🟢 promoted${formatNotAnalysedSuffix(member)}${formatConcernsSuffix([member])}`;
+  if (isPromotedOrPassed(phase))
+    return inlineText`🟢 ${phase}${formatNotAnalysedSuffix(member)}${formatConcernsSuffix([member])}`;
   if (phase === 'rolled-back') return describeEndedMember(member, 'rolled back', members);
   if (phase === 'halted') return describeEndedMember(member, `halted with the ${weight}`, members);
   if (phase === 'rolling-back' || promotion.isUndoing) return describeEndedMember(member, 'rolling back', members);

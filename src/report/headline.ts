@@ -6,6 +6,7 @@ import { findLostAccess } from '../base/model/lost-access.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
+import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
 import type { Reason } from '../base/model/reason.ts';
@@ -110,7 +111,7 @@ const formatOtherMembersSuffix = ({ plan, members }: Rollout | PlanDetails): str
 
 const formatUnanalysedMembersSuffix = ({ plan, members, phase }: Rollout): string => {
   const names = listOtherMemberNames(plan, members?.filter(formatNotAnalysedSuffix));
-  return phase !== 'promoted' || names.length === 0 ? '' : ` · not analysed: ${formatTruncatedNameList(names)}`;
+  return !isPromotedOrPassed(phase) || names.length === 0 ? '' : ` · not analysed: ${formatTruncatedNameList(names)}`;
 };
 
 /**
@@ -179,6 +180,8 @@ const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
       return inlineText`🟡 ${deployment}: promoting ${newVersion}: ${describePromotionStage(rollout)}`;
     case 'rolling-back':
       return inlineText`🔴 ${deployment}: rolling back ${newVersion}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
+    case 'passing':
+      return inlineText`🟡 ${deployment}: ${newVersion} has ended its steps · removing the canary`;
     case 'progressing':
       return buildProgressingHeadline(rollout, now);
     default:
@@ -304,9 +307,12 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
+  const caveats = `${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}${formatConcernsSuffix(listMembers(rollout))}`;
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}${formatConcernsSuffix(listMembers(rollout))}`;
+      return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${caveats}`;
+    case 'passed':
+      return inlineText`🟢 ${deployment}: ${newVersion} passed as a canary, and is ready to deploy · ${durationText}${caveats}`;
     case 'rolled-back':
       return buildRolledBackHeadline(rollout, describeWeightAndTimeAtRollback(rollout, durationText), now);
     case 'left':
@@ -417,11 +423,14 @@ const describeStableVersion = (rollout: Rollout): InlineText => {
 const FIRST_RELEASE_ICONS = { 'rolled-back': '🔴', aborted: '⏹️', halted: '⛔' } as const;
 
 const buildFirstReleaseHeadline = (
-  { status, subject, reason, wholeRelease }: FirstRelease,
+  { status, subject, reason, wholeRelease, isDeployedByOtherTool }: FirstRelease,
   now: Ms,
   cluster: string | null,
 ): InlineText => {
   const deployment = formatSubjectName(subject.deployment, cluster);
+  if (status === 'passed') return inlineText`🟢 ${deployment}: no canary ran. ${formatReasonClause(reason, now)}`;
+  if (isDeployedByOtherTool)
+    return inlineText`⚪ ${deployment}: plan: no canary would run. ${formatReasonClause(reason, now)}`;
   if (wholeRelease !== undefined && wholeRelease.isFirst !== true) {
     if (status === 'planned')
       return inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary`;

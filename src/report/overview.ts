@@ -212,7 +212,13 @@ const formatDeploymentCell = ({ namespace, deployment, rollout }: RolloutEntry):
   return cluster === undefined ? name : inlineText`${name} in ${cluster}`;
 };
 
-const PHASES_WITHOUT_JOB: ReadonlySet<Rollout['phase']> = new Set(['promoted', 'rolled-back', 'halted', 'left']);
+const PHASES_WITHOUT_JOB: ReadonlySet<Rollout['phase']> = new Set([
+  'promoted',
+  'passed',
+  'rolled-back',
+  'halted',
+  'left',
+]);
 
 /** True if a rollout should be in progress, but no run holds its lock. */
 export const isRolloutOrphaned = ({ rollout, lock }: RolloutEntry): boolean =>
@@ -224,6 +230,7 @@ const getRolloutStatusIcon = (entry: RolloutEntry): string => {
   if (rollout === null || isRolloutOrphaned(entry) || entry.isLockStale) return '⚠️';
   switch (rollout.phase) {
     case 'promoted':
+    case 'passed':
       return '🟢';
     case 'rolled-back':
       return wasRolloutAborted(rollout) ? '⏹️' : '🔴';
@@ -255,8 +262,11 @@ export const describeRolloutPhase = (entry: RolloutEntry, now: Ms): InlineText =
       return inlineText`promoting${rollout.stage.name === 'await-stable' ? ', waiting for stable to run the analysed image' : ''}`;
     case 'rolling-back':
       return inlineText`rolling back${formatReasonSuffix(rollout)}`;
+    case 'passing':
+      return inlineText`passed, removing the canary`;
     case 'promoted':
-      return inlineText`promoted`;
+    case 'passed':
+      return inlineText`${rollout.phase}`;
     case 'rolled-back':
       return inlineText`${wasRolloutAborted(rollout) ? 'aborted' : 'rolled back'}${formatReasonSuffix(rollout)}`;
     case 'halted':
@@ -333,6 +343,7 @@ const describeWhoRunsRollout = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms
   const lastRunNote = run === null ? inlineText`` : inlineText` (last: ${run})`;
   switch (rollout?.phase) {
     case 'promoted':
+    case 'passed':
     case 'rolled-back':
       return EMPTY_INLINE_TEXT;
     case 'left':

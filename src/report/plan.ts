@@ -12,6 +12,7 @@ import {
 } from '../base/model/provider-delay.ts';
 import { doesHelmRunLast, isStableUpdatedInPlace } from '../base/model/serving.ts';
 import type { Target } from '../base/model/target.ts';
+import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import { roundOffFloatError } from '../base/promql/arithmetic.ts';
 import { formatCount, formatDuration, formatResourceAmount, formatWeight } from '../base/util/format.ts';
@@ -295,7 +296,9 @@ const describeRolloutPolicies = (plan: Plan): readonly InlineText[] => {
     describePlannedApprovals(plan),
     describePlannedLogsCheck(plan),
     describeInPlacePromotion(plan),
-    doesHelmRunLast(plan) ? inlineText`Helm runs last, once stable has the new version and all traffic.` : null,
+    doesHelmRunLast(plan) && !endsAtVerdict(plan)
+      ? inlineText`Helm runs last, once stable has the new version and all traffic.`
+      : null,
     describePlannedPreview(plan),
     describePlannedSmokeTests(plan),
     describePlannedLoad(plan),
@@ -316,7 +319,7 @@ const describePlannedSmokeTests = ({ smokeTests = [], capabilities }: Plan): Inl
 
 const describeInPlacePromotion = (plan: Plan): InlineText | null => {
   const lastStep = plan.steps.at(-1);
-  if (!isStableUpdatedInPlace(plan) || lastStep === undefined) return null;
+  if (!isStableUpdatedInPlace(plan) || endsAtVerdict(plan) || lastStep === undefined) return null;
   return inlineText`After the last step stable is updated in place, by its own rolling update, while the canary keeps ${formatWeight(lastStep.weight)} (${inlineCode('promote-at: last-step')}).`;
 };
 
@@ -324,6 +327,8 @@ const describeInPlacePromotion = (plan: Plan): InlineText | null => {
 const describePlannedJobEnd = (plan: Plan): InlineText | null => {
   const { until, holdMs } = plan.policy;
   if (until === null) return null;
+  if (until.kind === 'verdict')
+    return inlineText`After the last step, the canary is removed and the job ends as ${inlineCode('passed')}. Stable is left to your own deploy command, whose update is not analysed.`;
   const hold = inlineText`${inlineCode('resume')} continues the rollout. After ${formatDuration(holdMs)} without it (${inlineCode('hold')})`;
   if (until.kind === 'weight')
     return inlineText`The job ends as ${inlineCode('paused')} after the step at ${formatWeight(until.weight)}. ${hold}, the next sweep or run rolls it back.`;

@@ -3,6 +3,7 @@
 import { FAILED_KEY, LATENCY_SUM_KEY, parseCountKey, REQUESTS_KEY, toSlowCountKey } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import type { LatencySpec } from '../base/model/metric-spec.ts';
+import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import {
   addRouteCounts,
   getRouteCount,
@@ -212,7 +213,7 @@ const describeLatencyComparison = (
   const stableLabel = sickPod === undefined ? inlineText`stable` : inlineText`stable, since its sick pod was left out,`;
   return [
     inlineText`${boldText(inlineText`Latency`)} over all steps: canary ${formatLatencySummary(canary, unitMs)} · ${stableLabel} ${formatLatencySummary(stable, unitMs)}`,
-    isFaster && phase === 'promoted'
+    isFaster && isPromotedOrPassed(phase)
       ? inlineText`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,
   ];
@@ -245,7 +246,7 @@ const warnIfCanaryServedTooMany = (
   { phase }: Rollout,
   { responsesByStep = [], hasCounterDrop }: MetricState,
 ): InlineText | null => {
-  if (phase === 'promoted' || hasCounterDrop === true) return null;
+  if (isPromotedOrPassed(phase) || hasCounterDrop === true) return null;
   const [canary, stable] = [
     addRouteCounts(responsesByStep.map((step) => step.canary)),
     addRouteCounts(responsesByStep.map((step) => step.stable)),

@@ -86,7 +86,8 @@ export const getOutcomeStatus = (outcome: RunOutcome): ReleaseStatus => {
   const { rollout } = outcome;
   switch (rollout.phase) {
     case 'promoted':
-      return 'promoted';
+    case 'passed':
+      return rollout.phase;
     case 'rolled-back':
       return wasRolloutAborted(rollout) ? 'aborted' : 'rolled-back';
     case 'left':
@@ -113,6 +114,7 @@ export const getOutcomeExitCode = (outcome: RunOutcome, failOnRollback: boolean)
   const status = getOutcomeStatus(outcome);
   switch (status) {
     case 'promoted':
+    case 'passed':
     case 'unchanged':
     case 'planned':
     case 'paused':
@@ -137,6 +139,7 @@ export const getOutcomeExitCode = (outcome: RunOutcome, failOnRollback: boolean)
 const FIRST_RELEASE_FINAL_WEIGHTS = {
   planned: null,
   promoted: 100,
+  passed: 0,
   'rolled-back': 0,
   aborted: 0,
   halted: null,

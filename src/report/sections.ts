@@ -3,10 +3,12 @@
 import { isSameImage } from '../base/kube/image-name.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
+import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { ContainerImage } from '../base/model/plan.ts';
 import { findRunningControl } from '../base/model/recheck.ts';
 import type { Rollout, UnanalysedPeriod, Wait } from '../base/model/rollout.ts';
 import { findStableRequirement } from '../base/model/serving.ts';
+import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { formatFailureRates } from '../core/analysis/figures.ts';
@@ -35,6 +37,7 @@ import {
   getPauseDeadline,
   getRolloutElapsedMs,
 } from './subject.ts';
+import { describePassedCanary } from './until-verdict.ts';
 import { formatOldAndNewVersion, isStableOnNewVersion } from './versions.ts';
 
 /**
@@ -224,7 +227,7 @@ const estimateRemainingRolloutMs = (rollout: Rollout): Ms | null => {
     .slice(rollout.record.steps.length)
     .reduce((sum, { intervalMs }) => sum + intervalMs, 0);
   const currentStepMs = step === null ? 0 : Math.max(0, step.intervalMs - step.heldMs);
-  return laterStepsMs + currentStepMs + 2 * rollout.plan.timings.finalHoldMs;
+  return laterStepsMs + currentStepMs + (endsAtVerdict(rollout.plan) ? 0 : 2 * rollout.plan.timings.finalHoldMs);
 };
 
 /**
@@ -245,11 +248,12 @@ const renderOutcomeSummary = (rollout: Rollout): string => {
     case 'rolled-back':
       return renderRollbackSummary(rollout);
     case 'promoted':
+    case 'passed':
       return renderBulletList([
         ...describeMetricComparisons(rollout),
         ...describeLoadResults(rollout),
         ...describeLogsResult(rollout),
-        describePromotedImage(rollout),
+        ...(rollout.phase === 'passed' ? describePassedCanary(rollout) : [describePromotedImage(rollout)]),
         describeCompletedCleanup(rollout),
       ]);
     case 'halted':
@@ -267,7 +271,7 @@ const describeMetricComparisons = (rollout: Rollout): readonly InlineText[] => {
     const lastResult = rollout.record.steps.at(-1)?.metrics.find((metric) => metric.name === name);
     if (lastResult?.verdict === 'pass' && lastResult.odds !== null)
       return [inlineText`${boldText(inlineText`${name}`)}: ${inlineMessage(lastResult.explanation)}.`];
-    if (lastResult?.verdict === 'pending' && rollout.phase === 'promoted')
+    if (lastResult?.verdict === 'pending' && isPromotedOrPassed(rollout.phase))
       return [inlineText`${boldText(inlineText`${name}`)} was not analysed: ${inlineMessage(lastResult.explanation)}.`];
     if (getMetricKind(name) !== 'counted') return [];
     return [inlineText`${boldText(inlineText`${name}`)}: ${formatFailureRates(total)} in the whole rollout.`];
@@ -290,7 +294,7 @@ export const describeDryRunRollbacks = ({ plan, analysis }: Rollout): readonly I
 export const renderDryRunResults = (rollout: Rollout): readonly string[] => {
   const { plan, phase } = rollout;
   const lines = describeDryRunRollbacks(rollout);
-  if (plan.analysis.mode === 'dry-run' && lines.length === 0 && phase === 'promoted')
+  if (plan.analysis.mode === 'dry-run' && lines.length === 0 && isPromotedOrPassed(phase))
     return [toMarkdown(inlineText`Dry run: no metric would have triggered a rollback.`)];
   return lines.map(toMarkdown);
 };

@@ -109,7 +109,7 @@ export const getNewVersionWeight = (rollout: Rollout): BasisPoints | null =>
  */
 export const getNewVersionShare = (rollout: Rollout): BasisPoints | null => {
   if (rollout.phase === 'promoted') return ALL_TRAFFIC;
-  if (rollout.phase === 'rolled-back') return 0;
+  if (rollout.phase === 'rolled-back' || rollout.phase === 'passed') return 0;
   return rollout.promotion.committedAt !== null && isStableOnNewVersion(rollout)
     ? ALL_TRAFFIC
     : getNewVersionWeight(rollout);

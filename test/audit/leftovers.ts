@@ -13,7 +13,7 @@ import {
 } from './cluster-state.ts';
 import type { RecordedObject, RecordedRun, WorldRecord } from './record.ts';
 
-const UNPROMOTED_STATUSES: readonly string[] = ['rolled-back', 'aborted', 'rejected', 'planned', 'unchanged'];
+const UNPROMOTED_STATUSES: readonly string[] = ['passed', 'rolled-back', 'aborted', 'rejected', 'planned', 'unchanged'];
 
 /** Controllers create and delete these objects on their own. */
 const GENERATED_KINDS: readonly string[] = ['Pod', 'ReplicaSet', 'Revision', 'EndpointSlice', 'Endpoints', 'Event'];

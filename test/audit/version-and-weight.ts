@@ -244,7 +244,12 @@ const checkRollbackTarget = (record: WorldRecord, run: RecordedRun, state: Clust
   });
 };
 
-const FINAL_WEIGHTS: Readonly<Record<string, string>> = { promoted: '100', 'rolled-back': '0', aborted: '0' };
+const FINAL_WEIGHTS: Readonly<Record<string, string>> = {
+  promoted: '100',
+  passed: '0',
+  'rolled-back': '0',
+  aborted: '0',
+};
 
 const checkFinalWeight = ({ outputs: { status = '', 'final-weight': weight } }: RecordedRun): string[] =>
   weight === FINAL_WEIGHTS[status] ? [] : [`final-weight is "${weight}"`];

@@ -85,8 +85,8 @@ export const createCommentCommandResponder = ({
 
 const SUCCESS_PHASES_BY_COMMAND: Readonly<Record<string, readonly Phase[]>> = {
   pause: ['left'],
-  resume: ['promoted', 'left'],
-  promote: ['promoted'],
+  resume: ['promoted', 'passed', 'left'],
+  promote: ['promoted', 'passed', 'left'],
   abort: ['rolled-back'],
 };
 

@@ -29,7 +29,7 @@ import { createCommitStatusReporter } from './status.ts';
  */
 const buildRolloutMilestoneKey = ({ phase, control, record, analysis }: Rollout): string =>
   JSON.stringify([
-    ['preparing', 'progressing', 'promoting'].includes(phase) || phase,
+    ['preparing', 'progressing', 'promoting', 'passing'].includes(phase) || phase,
     control.commands.length,
     control.paused,
     control.approval,

@@ -124,6 +124,7 @@ const toCommitState = (subject: ReportSubject): CommitState | null => {
   if (subject.kind === 'rejected' && subject.reason.code === 'lock-held') return null;
   switch (getOutcomeStatus(subject)) {
     case 'promoted':
+    case 'passed':
     case 'unchanged':
       return 'success';
     case 'paused':

@@ -1,8 +1,10 @@
 // Builds the Kubernetes Events of a release. They are derived from its whole state, so a report that was skipped or a
 // run that was killed leaves no gap.
+
 import { computeShortHash, truncateNameWithHash } from '../../base/kube/fencing-tokens.ts';
 import type { KubeObject, WriteRequest } from '../../base/kube/objects.ts';
 import { createObjectRef } from '../../base/kube/refs.ts';
+import { isPromotedOrPassed } from '../../base/model/outcome.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
@@ -52,13 +54,14 @@ export const listProgressEvents = (rollout: Rollout): readonly DeploymentEvent[]
 
 const OUTCOME_EVENT_REASONS: Readonly<Record<string, string>> = {
   promoted: 'CanaryPromoted',
+  passed: 'CanaryPassed',
   'rolled-back': 'CanaryRolledBack',
   aborted: 'CanaryAborted',
 };
 
 export const buildOutcomeEvent = (record: ReleaseRecord): DeploymentEvent => ({
   at: Date.parse(record.finishedAt),
-  type: record.status === 'promoted' ? 'Normal' : 'Warning',
+  type: isPromotedOrPassed(record.status) ? 'Normal' : 'Warning',
   reason: OUTCOME_EVENT_REASONS[record.status] ?? 'CanaryHalted',
   message: `${record.version || 'Release'} ${record.status} (${record.reasonCode}): ${record.reason}`,
 });

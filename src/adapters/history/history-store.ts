@@ -1,9 +1,12 @@
 // Keeps a Deployment's last releases in a ConfigMap. Each release has its own key, so concurrent merge patches never
 // lose one.
+
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../base/kube/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../base/kube/managed.ts';
 import { CONFIG_MAP, type KubeObject, type WriteRequest } from '../../base/kube/objects.ts';
 import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
+import type { FailedVersion } from '../../base/model/failed-version.ts';
 import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
 import { asRecord, asString, parseJson } from '../../base/util/shape.ts';
 import { type ReleaseRecord, releaseRecordSchema } from './release-record.ts';
@@ -98,4 +101,17 @@ export const listReleaseRecords = async (
       parseReleaseRecords(configMap).map((record) => ({ namespace: configMap.metadata.namespace ?? '', ...record })),
     );
   return { kind: 'ok', value: releases.toSorted(compareNewestFirst).slice(0, MAX_HISTORY_LENGTH) };
+};
+
+/** A history that cannot be read counts as empty, so that it never blocks a release. */
+export const listFailedVersions = async (
+  cluster: Cluster,
+  namespace: string,
+  deployment: string,
+): Promise<readonly FailedVersion[]> => {
+  const records = await listReleaseRecords(cluster, namespace, [deployment], createApiTimeout());
+  if (records.kind !== 'ok') return [];
+  return records.value.flatMap(({ failedVersionHash: hash, finishedAt, reason }) =>
+    hash === undefined ? [] : [{ hash, failedAt: Date.parse(finishedAt), reason }],
+  );
 };

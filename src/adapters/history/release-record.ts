@@ -1,5 +1,7 @@
 // One entry of a Deployment's release history. Later versions read these fields, so they are never renamed.
+
 import { z } from 'zod';
+import { findFailedVersionHash } from '../../base/model/failed-version.ts';
 import { listMembers } from '../../base/model/group.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
@@ -25,6 +27,8 @@ export const releaseRecordSchema = z.object({
   runUrl: z.string().nullable(),
   startedAt: z.iso.datetime(),
   finishedAt: z.iso.datetime(),
+  /** Identifies a version that failed with `until: verdict`, so that a retried hook does not test it again. */
+  failedVersionHash: z.string().exactOptional(),
 });
 export type ReleaseRecord = Infer<typeof releaseRecordSchema>;
 
@@ -59,6 +63,7 @@ export const buildReleaseRecords = (outcome: RunOutcome, currentRun: RunInfo): r
   if (outcome.kind !== 'finished' || status === 'paused') return [];
   const { startedAt, finishedAt } = outcome.rollout.record;
   if (finishedAt === null) return [];
+  const failedVersionHash = findFailedVersionHash(outcome.rollout);
   return listMembers(outcome.rollout).map(({ plan }) => ({
     id: plan.target.rolloutId,
     deployment: plan.target.deployment,
@@ -66,5 +71,6 @@ export const buildReleaseRecords = (outcome: RunOutcome, currentRun: RunInfo): r
     images: plan.target.images.map(({ image }) => image),
     isRollback: isRollbackRelease(plan.target),
     ...buildSharedFields(plan.run, startedAt, finishedAt),
+    ...(failedVersionHash !== null && { failedVersionHash }),
   }));
 };

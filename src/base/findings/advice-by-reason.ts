@@ -8,6 +8,9 @@ import type { Finding } from './finding.ts';
  */
 const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   completed: null,
+  'canary-passed': null,
+  'nothing-to-test': null,
+  'already-failed': null,
   'already-running': null,
   planned: null,
   'metric-failed': "Find the cause in the canary's logs and metrics, and release a fixed version",

@@ -70,6 +70,7 @@ export interface ReleaseEvent {
     | 'access-lost'
     | 'halted'
     | 'promoted'
+    | 'passed'
     | 'rolled-back'
     | 'aborted';
   readonly at: Ms;
@@ -110,7 +111,7 @@ export const toPlainTextLine = (line: NotificationLine): string => line.map(({ t
 
 /** True if no further event of the release can follow this one. */
 export const isFinalReleaseEvent = ({ kind }: ReleaseEvent): boolean =>
-  ['promoted', 'rolled-back', 'aborted'].includes(kind);
+  ['promoted', 'passed', 'rolled-back', 'aborted'].includes(kind);
 
 /** True if the release has ended, or is halted and will not continue without a person. */
 export const isFinalOrHaltedEvent = (event: ReleaseEvent): boolean =>

@@ -9,6 +9,7 @@ import type { PlannedWholeRelease } from './whole-release.ts';
 
 export type ReleaseStatus =
   | 'promoted'
+  | 'passed'
   | 'unchanged'
   | 'planned'
   | 'paused'
@@ -64,13 +65,13 @@ export interface FirstRelease {
   /**
    * The result of the release. With `rolled-back` or `aborted`, the new Deployment was deleted again. If `wholeRelease`
    * is set, they mean instead that the release stopped before it changed an existing object. `halted` needs manual
-   * action, and the Deployment may or may not exist.
+   * action, and the Deployment may or may not exist. With `passed`, nothing was written.
    */
-  readonly status: 'planned' | 'promoted' | 'rolled-back' | 'aborted' | 'halted';
+  readonly status: 'planned' | 'promoted' | 'passed' | 'rolled-back' | 'aborted' | 'halted';
   readonly reason: Reason;
   readonly subject: ReleaseSubject;
   readonly rolloutId: string;
-  /** When the release started and finished, or null with the status `planned`. */
+  /** When the release started and finished, or null if nothing was written. */
   readonly times: { readonly startedAt: Ms; readonly finishedAt: Ms } | null;
   readonly findings: readonly Finding[];
   /** With the status `planned`, the RBAC Role that the release needs, as YAML. */
@@ -80,6 +81,8 @@ export interface FirstRelease {
    * release.
    */
   readonly wholeRelease?: PlannedWholeRelease;
+  /** Set with `until: verdict`. */
+  readonly isDeployedByOtherTool?: true;
 }
 
 /** A rollout in progress, as the `status` and `sweep` commands list it. */
@@ -177,3 +180,6 @@ export interface JobResult {
 
 /** Wraps the outcome of a job that has no failed pods to report. */
 export const toJobResult = (outcome: RunOutcome): JobResult => ({ outcome, failedPods: [] });
+
+/** True for the status, phase or event of a release whose new version was accepted. */
+export const isPromotedOrPassed = (status: string): boolean => status === 'promoted' || status === 'passed';

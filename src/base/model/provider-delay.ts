@@ -2,7 +2,7 @@ import type { Ms } from '../util/units.ts';
 import type { PlannedProvider } from './buckets.ts';
 import { hasMatchStep } from './matched-users.ts';
 import type { Plan } from './plan.ts';
-import { isCanaryAnalysedAtFullLoad } from './serving.ts';
+import { countWeightsAfterSteps } from './serving.ts';
 
 /**
  * Returns the metrics provider that reports late and in time buckets, and that each step must therefore wait for.
@@ -29,8 +29,7 @@ export const getStepBucketWaitMs = (plan: Plan): Ms => findDelayedProvider(plan)
 
 /** Returns the extra time that waiting for bucket boundaries can add to the whole rollout. */
 export const getTotalBucketWaitMs = (plan: Plan): Ms =>
-  getStepBucketWaitMs(plan) *
-  (plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) + (plan.capabilities.supportsAllTraffic ? 2 : 0));
+  getStepBucketWaitMs(plan) * (plan.steps.length + countWeightsAfterSteps(plan));
 
 type ProviderSettings = Omit<PlannedProvider, 'apiRequestsPerPoll'>;
 

@@ -8,6 +8,8 @@ import { PRESET_FAILURE_CAUSES } from './signals.ts';
  */
 export const REASONS = {
   completed: 'The new version serves all traffic on the route.',
+  'canary-passed': 'With `until: verdict`, the canary passed and was removed. Stable was not updated.',
+  'nothing-to-test': 'With `until: verdict`, no canary ran: stable does not exist yet, or its pods do not change.',
   'already-running': 'Stable already runs this image and is ready.',
   planned: 'The plan was created. Nothing was changed.',
   'metric-failed': 'The canary failed the analysis of a metric.',
@@ -24,6 +26,7 @@ export const REASONS = {
   cancelled: 'The workflow run was cancelled.',
   'aborted-by-user': 'A user aborted the rollout.',
   timeout: 'The rollout exceeded `timeout`.',
+  'already-failed': 'A retried hook did not test a version again that has just failed or was aborted.',
   'lock-held': 'Another rollout of this Deployment is in progress.',
   'lock-lost': 'Another run took over the lock. This run makes no further changes.',
   'invalid-config': 'An input or the config file is invalid.',

@@ -37,8 +37,9 @@ import { type WholeReleaseStep, wholeReleaseProgressSchema } from './whole-relea
 
 // --- phases and stages ------------------------------------------------------
 
-const openPhaseSchema = z.enum(['preparing', 'progressing', 'promoting', 'rolling-back']);
-const phaseSchema = z.enum([...openPhaseSchema.options, 'promoted', 'rolled-back', 'halted', 'left']);
+/** With `until: verdict`, the last step is followed by `passing`, which runs the stages of a rollback. */
+const openPhaseSchema = z.enum(['preparing', 'progressing', 'promoting', 'passing', 'rolling-back']);
+const phaseSchema = z.enum([...openPhaseSchema.options, 'promoted', 'passed', 'rolled-back', 'halted', 'left']);
 export type Phase = Infer<typeof phaseSchema>;
 export type OpenPhase = Infer<typeof openPhaseSchema>;
 export type TerminalPhase = Exclude<Phase, OpenPhase>;

@@ -5,6 +5,7 @@ import { ALL_TRAFFIC } from '../util/units.ts';
 import type { Observation, VersionStatus } from './observation.ts';
 import type { Plan } from './plan.ts';
 import type { StableRequirement } from './traffic.ts';
+import { endsAtVerdict } from './until-verdict.ts';
 import { isHelmPlannedLast } from './whole-release.ts';
 
 /**
@@ -27,6 +28,10 @@ export const findWhyStableServesDuringUpdate = (plan: Plan): StableTrafficCause 
 
 /** True if stable serves users during its rolling update. */
 export const isStableUpdatedUnderTraffic = (plan: Plan): boolean => findWhyStableServesDuringUpdate(plan) !== null;
+
+/** True if all traffic moves to the canary after its last step, so that stable is updated without any. */
+export const doesCanaryGetAllTraffic = (plan: Plan): boolean =>
+  !endsAtVerdict(plan) && !isStableUpdatedUnderTraffic(plan);
 
 /** True for `promote-at: last-step` with a router. Stable is then updated while both versions have traffic. */
 export const isStableUpdatedInPlace = ({ capabilities, promoteAt }: Plan): boolean =>
@@ -75,10 +80,16 @@ export const findUnmetRequirement = ({
 
 /** True if the canary gets all traffic only after its last step, and a metric can then still roll it back. */
 export const isCanaryAnalysedAtFullLoad = (plan: Plan): boolean =>
-  !isStableUpdatedUnderTraffic(plan) &&
+  doesCanaryGetAllTraffic(plan) &&
   plan.steps.at(-1)?.weight !== ALL_TRAFFIC &&
   plan.analysis.mode === 'decide' &&
   plan.metrics.some(({ dryRun }) => !dryRun);
+
+/** Counts the weights that are analysed after the last step: the full load, and two during the return to stable. */
+export const countWeightsAfterSteps = (plan: Plan): number => {
+  if (endsAtVerdict(plan)) return 0;
+  return Number(isCanaryAnalysedAtFullLoad(plan)) + (plan.capabilities.supportsAllTraffic ? 2 : 0);
+};
 
 export const isSplitByRouter = ({ plan }: { readonly plan: Plan }): boolean =>
   plan.capabilities.splitUnit === 'requests';

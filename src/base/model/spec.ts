@@ -202,6 +202,7 @@ export interface PlannedChart {
 const untilSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('weight'), weight: basisPointsSchema }),
   z.object({ kind: z.literal('promotion') }),
+  z.object({ kind: z.literal('verdict') }),
 ]);
 export type Until = Infer<typeof untilSchema>;
 

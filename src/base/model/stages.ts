@@ -468,7 +468,7 @@ const STAGES = {
     describe: () => 'Scaling the canary for all traffic',
   },
 
-  // Stages of the `rolling-back` phase.
+  // Stages of the `rolling-back` and `passing` phases.
   'way-back': {
     section: 'canaryRemoval',
     metricsMode: 'queried',

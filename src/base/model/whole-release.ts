@@ -216,6 +216,8 @@ export const wholeReleaseSchema = z.object({
   runsOnlyJobs: flagSchema,
   /** True if this release creates stable, or retries a first release that did not complete. */
   isFirst: flagSchema,
+  /** True with `until: verdict`. Only the changes before the canary are made, and they are undone afterwards. */
+  isDeployedByOtherTool: flagSchema,
   /** The Helm release. Unset if the application is not released with `helm`. */
   helm: z
     .object({
@@ -376,7 +378,9 @@ const MAX_LISTED_CHANGES = 50;
 export const describeObjectChanges = (plan: PlannedWholeRelease): readonly string[] => {
   const { changes, migrations, configCopies, extendedObjects = [] } = plan;
   const describeChanges = (phases: readonly ObjectChange['when'][]): readonly string[] => {
-    const phaseChanges = changes.filter((change) => phases.includes(change.when));
+    const phaseChanges = changes.filter(
+      ({ when, action }) => phases.includes(when) && !(plan.isDeployedByOtherTool && action === 'restart'),
+    );
     const texts = phaseChanges
       .filter(({ ref }, index) => index < MAX_LISTED_CHANGES || ref.kind === 'Job')
       .map(({ ref, action }) => `${action} ${ref.kind} ${ref.name}`);
@@ -388,6 +392,8 @@ export const describeObjectChanges = (plan: PlannedWholeRelease): readonly strin
     ...listJobsRunByHelm(plan, when).map((name) => `run Job ${name}`),
   ];
   const isTested = changes.some(({ when }) => when === 'canary');
+  let untestedTitle = isTested ? 'Applied untested at promotion' : 'Applied untested';
+  if (plan.isDeployedByOtherTool) untestedTitle = 'Not tested, and left to your deploy command';
   const groups = [
     [
       isTested ? 'Before the canary' : 'First',
@@ -401,10 +407,7 @@ export const describeObjectChanges = (plan: PlannedWholeRelease): readonly strin
       `Tested by the canary${configCopies.length > 0 ? ', with its own copy of the config' : ''}`,
       describeChanges(['canary']),
     ],
-    [
-      isTested ? 'Applied untested at promotion' : 'Applied untested',
-      [...describeChanges(['after', 'last']), ...describeMigrations('after')],
-    ],
+    [untestedTitle, [...describeChanges(['after', 'last']), ...describeMigrations('after')]],
   ] as const;
   return groups.filter(([, items]) => items.length > 0).map(([title, items]) => `${title}: ${items.join(', ')}`);
 };

@@ -79,7 +79,9 @@ const buildBooleanOrStringSchema = () =>
 const buildWeightSchema = () =>
   z.union([z.number(), z.string()], { error: createTypeErrorFormatter('a weight such as `5`') });
 const buildUntilInputSchema = () =>
-  z.union([z.number(), z.string()], { error: createTypeErrorFormatter('a weight such as `20`, or `promotion`') });
+  z.union([z.number(), z.string()], {
+    error: createTypeErrorFormatter('a weight such as `20`, `verdict` or `promotion`'),
+  });
 const buildPromoteAtSchema = () =>
   z.union([z.number(), z.string()], { error: createTypeErrorFormatter('`100` or `last-step`') });
 const buildIntegerSchema = (min: number) => {

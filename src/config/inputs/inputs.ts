@@ -522,7 +522,8 @@ const INPUT_TABLE = [
         name: 'until',
         type: 'string',
         example: '20',
-        description: 'The weight, or `promotion`, at which the job ends as `paused` for a later job to `resume`.',
+        description:
+          'With `verdict`, the step only tests the canary and ends as `passed`, so that your own tool can deploy. With a weight or `promotion`, it ends as `paused` for a later job to `resume`.',
         details: '`resume` ignores this key in the config file.',
       }),
       defineInput({

@@ -9,7 +9,7 @@ export const ACTION_OUTPUTS: readonly OutputDefinition[] = [
   {
     name: 'status',
     description:
-      'The outcome: `promoted`, `unchanged`, `planned`, `paused`, `accepted`, `rolled-back`, `aborted`, `halted` or `rejected`.',
+      'The outcome: `promoted`, `passed`, `unchanged`, `planned`, `paused`, `accepted`, `rolled-back`, `aborted`, `halted` or `rejected`.',
   },
   { name: 'reason-code', description: 'The cause, as a stable code for scripts.' },
   { name: 'reason', description: 'The cause, as text.' },

@@ -12,7 +12,11 @@ import { readNonDeploymentKind } from '../reader/object-names.ts';
 import { withDefaultRule } from '../text/reporter.ts';
 import { formatBacktickList, quoteUserValue } from '../text/words.ts';
 import { NO_METRICS_WARNING } from './external-controller.ts';
-import { rejectUntilWeightWithoutStep, warnOfApprovalExceedingTimeout } from './policy.ts';
+import {
+  rejectConflictsWithUntilVerdict,
+  rejectUntilWeightWithoutStep,
+  warnOfApprovalExceedingTimeout,
+} from './policy.ts';
 import { rejectStepsExceedingTimeout } from './steps.ts';
 import { formatWeightInput } from './weights.ts';
 import { rejectConflictsWithMultiResourceRelease, rejectPruneWithoutApply } from './whole-release.ts';
@@ -52,6 +56,7 @@ export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInpu
   rejectStableAsCanaryDeployment(reader, inputs);
   rejectCanaryDeploymentWithManifest(reader, inputs);
   rejectPruneWithoutApply(reader);
+  rejectConflictsWithUntilVerdict(reader, policy);
   rejectConflictsWithMultiResourceRelease(reader, policy.until);
   rejectAllTrafficWithPromoteAtLastStep(reader, inputs);
 };

@@ -26,10 +26,10 @@ const rejectDeploymentOnlyInputs = (
 ): void => {
   for (const [name, reason] of DEPLOYMENT_ONLY_INPUTS)
     rejectInputIfSet(reader, name, `This input is not supported for a ${workloadTitle}, because ${reason}. Remove it`);
-  if (policy.until?.kind === 'promotion')
+  if (policy.until !== null && policy.until.kind !== 'weight')
     reader.report(
       locateInput(reader, 'until'),
-      `\`until: promotion\` is not supported for a ${workloadTitle}, because a deploy step would have nothing to update. Use a weight`,
+      `\`until: ${policy.until.kind}\` is not supported for a ${workloadTitle}, because starting its canary already changes it. Use a weight`,
     );
   if (clusterOptions.promoteAt === 'last-step')
     reader.report(

@@ -1,6 +1,7 @@
 // Reads the inputs for pauses, approvals, cancellation and the rollout lock.
 
 import type { RolloutPolicy, Spec, StepSpec, Until } from '../../base/model/spec.ts';
+import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import type { BasisPoints, Ms } from '../../base/util/units.ts';
 import {
   type ConfigReader,
@@ -9,6 +10,8 @@ import {
   readBooleanInput,
   readChoiceInput,
   readDurationInput,
+  readTextInput,
+  rejectInputIfSet,
 } from '../reader/fields.ts';
 import { formatDurationInput } from '../text/durations.ts';
 import type { ReportError } from '../text/reporter.ts';
@@ -88,13 +91,11 @@ const readApproverUsernames = (tree: Tree, report: ReportError): readonly string
   return [...new Set(logins)];
 };
 
-const PROMOTION = 'promotion';
-
-/** Parses `until`, which is a weight or `promotion`. Reports an invalid value, and returns null for it. */
+/** Parses `until`, which is a weight, `verdict` or `promotion`. Reports an invalid value, and returns null for it. */
 const readUntilInput = (tree: Tree, report: ReportError): Until | null => {
   if (tree.kind !== 'scalar') return null;
   const text = tree.text.trim();
-  if (text === PROMOTION) return { kind: 'promotion' };
+  if (text === 'verdict' || text === 'promotion') return { kind: text };
   const weight = parseWeightInput(text);
   if (weight.ok) return { kind: 'weight', weight: weight.value };
   const isWord = !/^[-\d]/.test(text);
@@ -103,10 +104,11 @@ const readUntilInput = (tree: Tree, report: ReportError): Until | null => {
 };
 
 const describeInvalidUntil = (text: string): string => {
-  const hint = findClosestName(text, [PROMOTION]) === null ? '' : '. Did you mean `promotion`?';
+  const closest = findClosestName(text, ['verdict', 'promotion']);
+  const hint = closest === null ? '' : `. Did you mean \`${closest}\`?`;
   return text === ''
-    ? '`until` is empty. Use one of the weights, or `promotion`'
-    : `${quoteUserValue(text)} is neither a weight nor \`promotion\`${hint}`;
+    ? '`until` is empty. Use one of the weights, `verdict` or `promotion`'
+    : `${quoteUserValue(text)} is not a weight, \`verdict\` or \`promotion\`${hint}`;
 };
 
 /** Rejects an `until` weight that no step has, because the rollout would never pause there. */
@@ -120,7 +122,7 @@ export const rejectUntilWeightWithoutStep = (
   const validWeights = formatBacktickList(weights.map(formatWeightInput));
   reader.report(
     locateInput(reader, 'until'),
-    `No step has weight \`${formatWeightInput(until.weight)}\`. Did you mean \`${formatWeightInput(findClosestWeight(until.weight, weights))}\`? Valid values: ${validWeights}, or \`promotion\``,
+    `No step has weight \`${formatWeightInput(until.weight)}\`. Did you mean \`${formatWeightInput(findClosestWeight(until.weight, weights))}\`? Valid values: ${validWeights}, \`verdict\` or \`promotion\``,
   );
 };
 
@@ -129,3 +131,26 @@ const findClosestWeight = (desiredWeight: BasisPoints, weights: readonly BasisPo
     (best, weight) => (Math.abs(weight - desiredWeight) < Math.abs(best - desiredWeight) ? weight : best),
     weights[0] ?? 0,
   );
+
+/** Rejects the settings with which a green step would not mean that the new version may be deployed. */
+export const rejectConflictsWithUntilVerdict = (reader: ConfigReader, policy: RolloutPolicy): void => {
+  if (!endsAtVerdict({ policy })) return;
+  if (readTextInput(reader, 'command') === 'rollback')
+    rejectInputIfSet(
+      reader,
+      'until',
+      '`until: verdict` never changes stable, so it cannot roll back. Deploy the earlier version with your own tool, for example with `git revert`',
+    );
+  if (reader.hasExternalController === true)
+    rejectInputIfSet(
+      reader,
+      'until',
+      '`until: verdict` is not supported with Flagger or Argo Rollouts, which promote the canary themselves. Remove it',
+    );
+  if (policy.onCancel === 'keep')
+    rejectInputIfSet(
+      reader,
+      'on-cancel',
+      '`on-cancel: keep` would end the job without a verdict, so it cannot be combined with `until: verdict`. Remove it',
+    );
+};

@@ -22,7 +22,8 @@ const SKIPPED_INPUTS: readonly InputName[] = [
 const SKIPPED_INPUT_FAMILIES: readonly InputName[] = ['prometheus', 'store', 'load'];
 
 const isIgnoredBySkipAnalysis = (reader: ConfigReader, name: InputName): boolean => {
-  if (name === 'until') return readTextInput(reader, name) !== 'promotion';
+  // Only a weight is ignored. Without any other `until`, even a misspelt one, the action would update stable.
+  if (name === 'until') return /^\d/.test(readTextInput(reader, name) ?? '');
   if (SKIPPED_INPUTS.includes(name)) return true;
   return SKIPPED_INPUT_FAMILIES.some((family) => name === family || name.startsWith(`${family}-`));
 };

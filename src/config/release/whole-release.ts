@@ -64,7 +64,11 @@ export const rejectConflictsWithMultiResourceRelease = (reader: ConfigReader, un
   rejectCombination('manifest', 'Use `apply` to release the whole file');
   rejectCombination('canary-deployment', 'Remove it, and the action creates the canary');
   if (until?.kind === 'promotion')
-    rejectInputIfSet(reader, 'until', `\`until: promotion\` cannot be combined with \`${usedInput}\`. Use a weight`);
+    rejectInputIfSet(
+      reader,
+      'until',
+      `\`until: promotion\` cannot be combined with \`${usedInput}\`. To deploy with another tool, use \`until: verdict\``,
+    );
   if (reader.hasExternalController === true || readNonDeploymentKind(reader)?.adapterName !== undefined)
     rejectInputIfSet(reader, usedInput, 'This input needs a Deployment that no other controller releases');
 };

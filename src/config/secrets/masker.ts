@@ -37,7 +37,8 @@ export interface SecretMasker {
 }
 
 /** The words of the action's own messages stay readable, even if a Secret has one as its password. */
-const OWN_WORDS = 'canary stable sha256 promoted unchanged planned paused accepted rolled-back aborted halted rejected';
+const OWN_WORDS =
+  'canary stable sha256 promoted passed unchanged planned paused accepted rolled-back aborted halted rejected';
 const MAX_TOOL_ERROR_LENGTH = 1_000;
 
 const IMAGE_KEY = /(?:image|tag|repository|registry|digest|version)$/i;

@@ -6,6 +6,7 @@ import { withGuardedDeletes } from '../../adapters/cluster/deletes.ts';
 import { withPolicyLabels } from '../../adapters/cluster/policy-labels.ts';
 import { toSavedWorkflowRunInfo } from '../../adapters/github/context.ts';
 import { createWorkflowsClient, readDispatchableRef } from '../../adapters/github/workflows.ts';
+import { listFailedVersions } from '../../adapters/history/history-store.ts';
 import { createAuthenticators } from '../../adapters/providers/auth/index.ts';
 import {
   createMetricsProvider,
@@ -153,7 +154,13 @@ export const createCommandAdapters = (
   clock: systemClock,
   openStateStore: (target) => withMaskedSavedState(openRolloutStateStore(cluster, target), run.secrets),
   listOpen: (namespace, signal) => listOpenRollouts(cluster, namespace, signal),
+  ...(isUnattendedPod(run) && {
+    listFailedVersions: (namespace, deployment) => listFailedVersions(cluster, namespace, deployment),
+  }),
 });
+
+/** A CI runner may be a pod too, but there a person repeats a job on purpose. */
+const isUnattendedPod = ({ env }: Invocation): boolean => Boolean(env['KUBERNETES_SERVICE_HOST']) && !env['CI'];
 
 const createDeploymentAdapters = (
   run: Invocation,

@@ -1,6 +1,7 @@
 // The `history` subcommand lists the last releases, newest first.
 
 import type { ListedRelease } from '../../adapters/history/history-store.ts';
+import { isPromotedOrPassed } from '../../base/model/outcome.ts';
 import { toLogSafeJson } from '../../base/util/workflow-commands.ts';
 import { toSafeLinkUrl, toSafeSingleLine } from '../../report/escape.ts';
 import { toPlainText } from '../../report/inline.ts';
@@ -40,7 +41,7 @@ export const formatReleaseHistory = (releases: readonly ListedRelease[]): string
   const lines = [formatRow(header)];
   for (const release of releases) {
     lines.push(formatRow(listReleaseCells(release)));
-    if (release.status !== 'promoted') lines.push(`  ${toSafeSingleLine(release.reason)}`);
+    if (!isPromotedOrPassed(release.status)) lines.push(`  ${toSafeSingleLine(release.reason)}`);
   }
   return lines.join('\n');
 };

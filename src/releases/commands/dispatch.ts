@@ -44,7 +44,7 @@ export interface Adapters
       'holder' | 'cancelSignal' | 'log' | 'onLocked' | 'onMilestone' | 'onRolloutUpdate' | 'onRolloutEnded' | 'notifier'
     >,
     Pick<ControlInput, 'openStateStore' | 'listOpen'>,
-    Pick<ReleaseInput, 'files'> {
+    Pick<ReleaseInput, 'files' | 'listFailedVersions'> {
   readonly controllers: readonly ExternalController[];
 }
 

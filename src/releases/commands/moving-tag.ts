@@ -130,8 +130,12 @@ const planStableDigestPin = async (
       'its nodes do not report a registry digest',
       'Set the digest of the running build in the Deployment.',
     );
-  if (spec.policy.until?.kind === 'promotion')
-    return refuse('with `until: promotion` the action never writes stable', 'Commit the digest that stable runs.');
+  const { until } = spec.policy;
+  if (until !== null && until.kind !== 'weight')
+    return refuse(
+      `with \`until: ${until.kind}\` the action never writes stable`,
+      'Commit the digest that stable runs.',
+    );
   // Pinning causes a rolling update, so the update strategy must not stop all pods at once.
   if (resolveUpdateLimits(stable).unavailable >= stable.replicas)
     return refuse('its update strategy would stop all pods at once', 'Set maxUnavailable: 0 and maxSurge: 1.');

@@ -11,6 +11,7 @@ import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejectio
 import type { Rollout } from '../../base/model/rollout.ts';
 import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../../base/model/run-order.ts';
 import type { ImageChange, Spec } from '../../base/model/spec.ts';
+import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
 import {
@@ -129,7 +130,7 @@ const tryRecoverOpenRollout = async (
     return buildFinalResult(toRejectedOutcome('lock-held', text, subject));
   }
 
-  const isOtherRelease = openRollout !== null && !isRolloutOfSameRelease(input.spec, openRollout);
+  const isOtherRelease = openRollout !== null && !canResumeRollout(input.spec, openRollout);
   if (isOtherRelease) {
     const rejection = checkOpenRolloutBlocksRun(input, openRollout, subject);
     if (rejection !== null) return buildFinalResult(rejection);
@@ -196,7 +197,7 @@ const checkOpenRolloutBlocksRun = (
  * to make way for the new one.
  */
 const chooseTakeoverAction = (input: RecoveryInput, saved: Rollout, isRevertToStable: boolean): TakeoverOptions => {
-  if (!isRolloutOfSameRelease(input.spec, saved)) {
+  if (!canResumeRollout(input.spec, saved)) {
     const text = `Replaced by a release of ${listRequestedImages(input.spec).join(', ') || 'an earlier version'}`;
     return { stopReason: { code: 'superseded', text, metric: null, ...(isRevertToStable && { isRevert: true }) } };
   }
@@ -232,6 +233,10 @@ const buildResumeCommand = ({ run, rolloutId }: RecoveryInput): RolloutCommand =
   id: rolloutId,
   annotationValue: 'resume',
 });
+
+/** A run with `until: verdict` must not promote an open rollout, and any other run must not end at its verdict. */
+const canResumeRollout = (spec: Spec, rollout: Rollout): boolean =>
+  isRolloutOfSameRelease(spec, rollout) && endsAtVerdict(spec) === endsAtVerdict(rollout.plan);
 
 /** True if an open rollout is releasing exactly the version that this spec requests. */
 export const isRolloutOfSameRelease = (
@@ -279,9 +284,7 @@ const shouldRunEndAfterTakeover = (input: RecoveryInput, takenRollout: Rollout, 
   if (outcome.kind !== 'finished' || input.cancelSignal.aborted) return true;
   const { phase } = outcome.rollout;
   if ((phase === 'halted' && !hasHaltedAfterCleanup(outcome.rollout)) || phase === 'left') return true;
-  return (
-    isRolloutOfSameRelease(input.spec, takenRollout) && (takenRollout.phase !== 'rolling-back' || phase === 'promoted')
-  );
+  return canResumeRollout(input.spec, takenRollout) && (takenRollout.phase !== 'rolling-back' || phase === 'promoted');
 };
 
 const logLockMessage = ({ clock, log }: RecoveryInput, text: string): void =>

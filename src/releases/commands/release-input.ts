@@ -1,5 +1,6 @@
 import type { Finding } from '../../base/findings/finding.ts';
 import type { Permission } from '../../base/kube/objects.ts';
+import type { FailedVersion } from '../../base/model/failed-version.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
@@ -20,6 +21,8 @@ export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'openStat
   readonly store: StateStore;
   /** Provides the Helm chart or the manifests of a release with the `helm` or `apply` input. */
   readonly files: WholeRelease;
+  /** Set if the CLI runs in a pod, where a deploy tool may repeat it unattended. */
+  readonly listFailedVersions?: (namespace: string, deployment: string) => Promise<readonly FailedVersion[]>;
 }
 
 /** Returns the input for pre-flight checks that start now, and that stop if the run is cancelled. */

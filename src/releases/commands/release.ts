@@ -8,6 +8,7 @@ import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment 
 import { type JobResult, type ReleaseSubject, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
+import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import {
@@ -35,6 +36,7 @@ import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from
 import { type ReleaseInput, toPreflightInput } from './release-input.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
 import { areRelatedRolloutsUnchanged, backOffAfterLockCollision, type Turn, waitForRelatedRollouts } from './turns.ts';
+import { findVerdictWithoutCanary } from './until-verdict.ts';
 import {
   buildPlanOutcomeWithoutCanary,
   createNamespaceIfRequested,
@@ -96,6 +98,10 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   // result. Starting over waits for that run, or reports it as the real cause.
   const mayBeSkewed = preflight.kind !== 'ready' && preflight.kind !== 'first';
   if (mayBeSkewed && (await hasAnotherRolloutStarted(input))) return attemptRelease(input);
+  const outcomeWithoutCanary = endsAtVerdict(input.spec)
+    ? await findVerdictWithoutCanary(input, preflight, subject)
+    : null;
+  if (outcomeWithoutCanary !== null) return toJobResult(outcomeWithoutCanary);
   if (preflight.kind === 'rejected') {
     if (!(await areRelatedRolloutsUnchanged(input, turn.value))) return attemptRelease(input);
     return toJobResult(rejectWithFindings(preflight.findings, subject));
@@ -142,7 +148,7 @@ const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<Rec
     warning ??= buildOlderRunWarning(input, releasedBy) ?? buildOlderRunWarning(input, previousRelease);
   }
 
-  if (spec.command === 'run') {
+  if (spec.command === 'run' && !endsAtVerdict(spec)) {
     const result = await recoverFirstRelease(input, buildWorkloadRequest({ spec, namespace, rolloutId, run }), subject);
     if (result !== null) return { kind: 'ended', result };
   }

@@ -221,6 +221,8 @@ const describeSweptRollout = ({ phase, reason, analysis, promotion, traffic }: R
   switch (phase) {
     case 'promoted':
       return 'Promotion finished';
+    case 'passed':
+      return 'The canary passed, and was removed';
     case 'rolled-back':
       return `Rolled back: ${reason?.text ?? ''}`;
     case 'left':

@@ -2,11 +2,19 @@
 // canary.
 
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
-import { collectFindings, type Finding, hasErrors, type ReportFinding } from '../../base/findings/finding.ts';
+import {
+  collectFindings,
+  createFinding,
+  type Finding,
+  hasErrors,
+  type ReportFinding,
+} from '../../base/findings/finding.ts';
+import { RELEASE_RECORD_ANNOTATION } from '../../base/kube/last-release.ts';
 import { DEPLOYMENT, getObjectAnnotation, type KubeObject, SERVICE } from '../../base/kube/objects.ts';
 import { createObjectRef, formatObjectRef } from '../../base/kube/refs.ts';
 import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
 import type { Spec } from '../../base/model/spec.ts';
+import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { describeObjectChanges } from '../../base/model/whole-release.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import { ok, problem } from '../../base/util/units.ts';
@@ -28,7 +36,7 @@ import {
   withoutTemplateOnlyFindings,
   withPlannedObjects,
 } from '../whole-release/plan.ts';
-import { CREATED_BY_ANNOTATION, repairFieldManagers } from '../whole-release/run.ts';
+import { CREATED_BY_ANNOTATION, repairFieldManagers, withoutAnnotationKeys } from '../whole-release/run.ts';
 import type { ReleaseInput } from './release-input.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
 
@@ -48,6 +56,20 @@ export type ReleasePreflight = Exclude<PreflightResult, ReadyPreflight> | Canary
 
 type PreflightRunner = (input: ReleaseInput) => Promise<PreflightResult>;
 
+/** With `until: verdict`, another tool deploys, so the record of the action's last release no longer holds. */
+const withoutOutdatedRecord = (spec: Spec, deployment: KubeObject): KubeObject =>
+  endsAtVerdict(spec) ? withoutAnnotationKeys(deployment, [RELEASE_RECORD_ANNOTATION]) : deployment;
+
+/** True if the chart or the manifests have every named Deployment, so that no name is misspelt. */
+const hasNamedDeployments = async ({ files, spec }: ReleaseInput, namespace: string): Promise<boolean> => {
+  const source = await files.loadSource(namespace);
+  if (!source.ok) return false;
+  const names = source.value.objects
+    .filter(({ kind, metadata }) => kind === DEPLOYMENT.kind && (metadata.namespace || namespace) === namespace)
+    .map(({ metadata }) => metadata.name);
+  return listNamedDeployments(spec).every((name) => names.includes(name));
+};
+
 const readPlanningContext = async (
   input: ReleaseInput,
   namespace: string,
@@ -57,7 +79,7 @@ const readPlanningContext = async (
   const stables: KubeObject[] = [];
   for (const ref of names.map((name) => createObjectRef(DEPLOYMENT, namespace, name))) {
     const result = await cluster.read(ref, signal);
-    if (result.kind === 'ok') stables.push(result.value);
+    if (result.kind === 'ok') stables.push(withoutOutdatedRecord(spec, result.value));
     else if (result.kind !== 'missing')
       return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
   }
@@ -72,7 +94,12 @@ const readPlanningContext = async (
     ...context,
     stable:
       stables.find((live) => getObjectAnnotation(live, CREATED_BY_ANNOTATION) === undefined) ?? stables[0] ?? null,
-    deployments: [...stables, ...deployments.value.filter(({ metadata }) => !names.includes(metadata.name))],
+    deployments: [
+      ...stables,
+      ...deployments.value
+        .filter(({ metadata }) => !names.includes(metadata.name))
+        .map((other) => withoutOutdatedRecord(spec, other)),
+    ],
     services: services.value,
   });
 };
@@ -168,6 +195,15 @@ export const runReleasePreflight = async (
   const planning = await readPlanningContext(input, namespace);
   if (!planning.ok) return isOnlyDeployment ? checkOnlyDeployment() : { kind: 'rejected', findings: planning.problem };
   if (planning.value.stable === null && spec.images.length > 0) return checkOnlyDeployment();
+  // Planning a first release needs permission to create all its objects, which `until: verdict` leaves to another tool.
+  if (planning.value.stable === null && endsAtVerdict(spec) && (await hasNamedDeployments(input, namespace))) {
+    const where = formatObjectRef(createObjectRef(DEPLOYMENT, namespace, spec.deployment));
+    const advice = 'If this is not its first release, check `namespace` and the cluster.';
+    return {
+      kind: 'rejected',
+      findings: [createFinding('deployment-missing', { where, message: `${where} does not exist.`, advice })],
+    };
+  }
 
   const planResult = await planMultiObjectRelease(
     planning.value,
@@ -185,7 +221,7 @@ export const runReleasePreflight = async (
   if (errors.length > 0) return { kind: 'rejected', findings: [...errors, ...warnings] };
 
   const log = createWholeReleaseLogger(input);
-  if (spec.command !== 'plan' && releasePlan.plan.via === 'helm')
+  if (spec.command !== 'plan' && !endsAtVerdict(spec) && releasePlan.plan.via === 'helm')
     await repairFieldManagers(cluster, releasePlan.items, log);
   if (members.value.length === 0) return planWithoutCanary(planning.value, releasePlan);
   if (spec.command !== 'plan') for (const line of describeObjectChanges(releasePlan.plan)) log(line);

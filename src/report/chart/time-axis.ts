@@ -19,9 +19,10 @@ const MIN_CHART_DURATION_MS: Ms = 1_000;
 
 /**
  * While a promotion goes well, the charts end where it began. Both Deployments then get the new version, and the return
- * of traffic to stable would look like a rollback.
+ * of traffic to stable would look like a rollback. So would the removal of a canary that has passed.
  */
 const findChartEnd = ({ phase, reason, promotion, record, controllerState }: Rollout, now: Ms): Ms => {
+  if (phase === 'passing' || phase === 'passed') return record.steps.at(-1)?.endedAt ?? now;
   const isPromotionFine = phase === 'promoted' || (phase === 'promoting' && reason === null);
   const promotedAt = controllerState === undefined ? promotion.committedAt : record.steps.at(-1)?.endedAt;
   return (isPromotionFine ? promotedAt : null) ?? record.finishedAt ?? now;

@@ -3,6 +3,7 @@
 
 import { getNextStepAfterRollback, getNextStepForReason } from '../../base/findings/advice-by-reason.ts';
 import type { FirstRelease } from '../../base/model/outcome.ts';
+import { isPromotedOrPassed } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { formatRate, formatWeight } from '../../base/util/format.ts';
@@ -102,7 +103,7 @@ export const buildFirstReleaseChatLines = (
   run: RunInfo,
 ): readonly InlineText[] =>
   withoutNullLines([
-    status === 'promoted' ? null : formatAdviceSentence(getNextStepForReason(reason.code)),
+    isPromotedOrPassed(status) ? null : formatAdviceSentence(getNextStepForReason(reason.code)),
     appendReportLink(
       [inlineCode(`${subject.namespace}/${subject.deployment}`), ...subject.images.map(inlineCode)],
       run,

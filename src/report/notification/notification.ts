@@ -7,6 +7,7 @@ import {
   toPlainTextLine,
 } from '../../base/model/notification.ts';
 import type { FirstRelease, RunOutcome } from '../../base/model/outcome.ts';
+import { isPromotedOrPassed } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import { isTerminalPhase, type Rollout } from '../../base/model/rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
@@ -34,7 +35,7 @@ const buildReleaseEndedEvent = (kind: ReleaseEvent['kind'], at: Ms, text: string
   kind,
   at,
   text,
-  needsAttention: kind !== 'promoted',
+  needsAttention: !isPromotedOrPassed(kind),
 });
 
 const listFirstReleaseEvents = (
@@ -90,7 +91,7 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
   const { phase, reason } = rollout;
   const { paused, approval } = rollout.control;
   const at = rollout.record.finishedAt ?? now;
-  if (phase === 'promoted') return [buildReleaseEndedEvent(phase, at, text)];
+  if (phase === 'promoted' || phase === 'passed') return [buildReleaseEndedEvent(phase, at, text)];
   if (phase === 'rolled-back')
     return [
       {

@@ -12,6 +12,7 @@ export interface ReleaseTimeline {
 const PHASE_SPAN_NAMES: Readonly<Partial<Record<Phase, string>>> = {
   preparing: 'prepare',
   promoting: 'promote',
+  passing: 'remove the canary',
   'rolling-back': 'roll back',
 };
 

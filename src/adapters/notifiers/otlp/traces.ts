@@ -8,6 +8,7 @@ import {
   type ReleaseFacts,
   type TimelineSpan,
 } from '../../../base/model/notification.ts';
+import { isPromotedOrPassed } from '../../../base/model/outcome.ts';
 import type { StepMetric } from '../../../base/model/rollout.ts';
 import type { NotificationTarget, NotificationTargetContext, Notify } from '../../../base/ports/notification-target.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -93,7 +94,7 @@ const buildRootAndOutcomeTraceSpans = (
     'cicd.pipeline.run.url.full': facts.runUrl,
     'vcs.ref.head.revision': facts.commit,
   };
-  const commonFields = { to: at, attributes, stepMetrics: [], error: kind === 'promoted' ? null : text };
+  const commonFields = { to: at, attributes, stepMetrics: [], error: isPromotedOrPassed(kind) ? null : text };
   return [
     {
       ...commonFields,

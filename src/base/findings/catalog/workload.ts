@@ -6,6 +6,10 @@ export const WORKLOAD_CATALOG = {
     'deployment-not-found',
     'The Deployment or Knative Service does not exist. Check `deployment` and `namespace`.',
   ),
+  'version-already-failed': defineErrorRule(
+    'already-failed',
+    'A hook with `until: verdict` was repeated for a version that failed or was aborted within the last hour. Release a fix, or revert the commit.',
+  ),
   'workload-kind-unsupported': defineErrorRule(
     'deployment-not-found',
     'The name belongs to a workload that is not a Deployment, such as a StatefulSet. The message says how to release it.',
@@ -372,11 +376,11 @@ export const WORKLOAD_CATALOG = {
   ),
   'owner-reference': defineErrorRule(
     'owned-by-controller',
-    "An object has an owner reference, so an operator may undo the rollout's changes. Use `until: promotion`, and update the owner.",
+    "An object has an owner reference, so an operator may undo the rollout's changes. Use `until: verdict`, and update the owner.",
   ),
   'gitops-owns-stable': defineErrorRule(
     'owned-by-controller',
-    'Argo CD, Flux or Config Sync would undo the promotion. Use `until: promotion`, and commit the new version.',
+    'Argo CD, Flux or Config Sync would undo the promotion. Use `until: verdict`, and commit the new version.',
   ),
   'gitops-owns-canary': defineErrorRule(
     'owned-by-controller',
@@ -396,7 +400,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'flux-v1-managed': defineNoteRule(
     'owned-by-controller',
-    'If Flux 1 still runs, it undoes the promotion. Use `until: promotion`, or remove its annotation.',
+    'If Flux 1 still runs, it undoes the promotion. Use `until: verdict`, or remove its annotation.',
   ),
   'keel-policy': defineNoteRule(
     'owned-by-controller',

@@ -7,6 +7,7 @@ import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
@@ -113,7 +114,7 @@ export const compareCanaryAndStableScrapes = (
   const open = [...before.openReadings, ...subjectReadings.map((reading) => ({ ...reading, stepIndex }))];
   const state = { ...withSickPod, podAges, podHistory };
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
-  if (rollout.phase === 'rolling-back' || isCountingMatchStep(rollout) || isOneSided) {
+  if (isWithdrawingCanary(rollout) || isCountingMatchStep(rollout) || isOneSided) {
     const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
     return {
       ...addScrapePairsToEvidence(rollout, spec, state, pairs),
@@ -195,7 +196,7 @@ const addScrapePairsToEvidence = (
   const recentReference = (metric.recentScrapes?.readings[getOtherVersion(subject)] ?? []).filter(
     ({ to }) => to > getLastRecheckEnd(rollout),
   );
-  const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingMatchStep(rollout);
+  const isAnalysed = !isWithdrawingCanary(rollout) && !isCountingMatchStep(rollout);
   const sumRecentReferenceCounts = (index: number): RequestCounts => sumScrapedCounts(recentReference, index);
   const streams = metric.streams.map((stream, index) =>
     pairs.reduce((current, pair) => {

@@ -6,6 +6,7 @@ import { findRunningControl } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { isVersionWithoutUsers, withoutDuplicateScrapes } from '../comparison/baseline.ts';
@@ -71,7 +72,7 @@ export const updateCounterMetric = (
   const versionUnderTest = getVersionUnderTest(rollout);
   // During a rollback, even the evidence from incomplete scrapes is kept, so that the report shows the numbers that
   // caused the rollback.
-  const baseState = rollout.phase === 'rolling-back' ? before : withoutProvisionalEvidence(before);
+  const baseState = isWithdrawingCanary(rollout) ? before : withoutProvisionalEvidence(before);
   // Evidence about the canary does not apply to the updated stable.
   const current =
     before.versionUnderTest === versionUnderTest ? baseState : { ...withoutEvidence(before), versionUnderTest };
@@ -164,7 +165,7 @@ const buildCountingOptions = (
   const { smokeTestResult } = rollout.checks;
   const { signals } = spec;
   const isScrapedCanary = version === 'canary' && spec.provider === undefined;
-  const areStepsOver = rollout.promotion.committedAt !== null || rollout.phase === 'rolling-back';
+  const areStepsOver = rollout.promotion.committedAt !== null || isWithdrawingCanary(rollout);
   const mayHaveHadWeightZero =
     listPeriodsWithoutCanary(rollout.analysis).length > 0 || (version === 'stable' && areStepsOver);
   return {

@@ -8,6 +8,7 @@ import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { formatDuration, formatNumber, formatRatio } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { addRequestCounts, computeFailureRatio, computeKlDivergence } from '../comparison/evidence.ts';
@@ -69,7 +70,7 @@ const toOverloadSymptom = (index: number): Symptom => ({
 export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { recentScrapes, degraded } = metric;
   const isApplicable =
-    metric.versionUnderTest === 'canary' && rollout.phase !== 'rolling-back' && !isCountingMatchStep(rollout);
+    metric.versionUnderTest === 'canary' && !isWithdrawingCanary(rollout) && !isCountingMatchStep(rollout);
   if (!isApplicable || recentScrapes === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
   const at = Math.max(recentScrapes.readings.canary.at(-1)?.to ?? 0, recentScrapes.readings.stable.at(-1)?.to ?? 0);
   if (at === 0) return metric;

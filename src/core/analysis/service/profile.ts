@@ -3,6 +3,7 @@
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ServiceProfile } from '../../../base/model/service-profile.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { measureRoutedShare } from '../comparison/unanswered.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
@@ -11,7 +12,7 @@ import { findWarmUpForNextRelease } from '../warm-up/allowance.ts';
 /** Updates the rollout's measurements of the service from the state of its metrics. */
 export const withMeasuredServiceProfile = (rollout: Rollout): Rollout => {
   const { plan, analysis } = rollout;
-  if (getVersionUnderTest(rollout) !== 'canary' || rollout.phase === 'rolling-back') return rollout;
+  if (getVersionUnderTest(rollout) !== 'canary' || isWithdrawingCanary(rollout)) return rollout;
   let serviceProfile: ServiceProfile = rollout.analysis.serviceProfile ?? {};
   for (const spec of plan.metrics) {
     const metric = analysis.metrics.find(({ name }) => name === spec.name);

@@ -8,10 +8,10 @@ import type { Ms } from '../../../base/util/units.ts';
 import { withoutEvidence } from '../../analysis/samples.ts';
 import { formatUntilGate } from './gates.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
-import { enterPhase, enterStageByName } from './stage.ts';
+import { enterStageByName } from './stage.ts';
 import { wasCanaryAnalysed } from './step-gate.ts';
 import { updateStepRecord } from './steps.ts';
-import { dropCancellableEffects, rollBackOrHalt } from './transitions.ts';
+import { dropCancellableEffects, enterPhaseAfterSteps, rollBackOrHalt } from './transitions.ts';
 import { checkApprovalTimeout, checkHoldExpired, isAwaitingApproval } from './waiting.ts';
 
 /**
@@ -43,6 +43,7 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
   if (command.rolloutId !== null && command.rolloutId !== rolloutId)
     return `the command is for rollout ${command.rolloutId}, but the current rollout is ${rolloutId}`;
   if (rollout.phase === 'rolling-back' || rollout.promotion.isUndoing) return 'the rollout is already rolling back';
+  if (rollout.phase === 'passing' && command.name !== 'abort') return 'the canary has passed, and is being removed';
   switch (command.name) {
     case 'pause':
       if (rollout.promotion.committedAt !== null)
@@ -166,9 +167,9 @@ const promoteRollout = (rollout: Rollout, now: Ms): Rollout => {
   return skipRemainingSteps(rollout, now);
 };
 
-/** Marks the current step as skipped, and starts the promotion. */
+/** Marks the current step as skipped, and continues as after the last step. */
 export const skipRemainingSteps = (rollout: Rollout, now: Ms): Rollout =>
-  enterPhase(dropCancellableEffects(updateStepRecord(rollout, now, 'skipped')), 'promoting', now);
+  enterPhaseAfterSteps(dropCancellableEffects(updateStepRecord(rollout, now, 'skipped')), now);
 
 const abortRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const reason: Reason = { code: 'aborted-by-user', text: `Aborted by ${by}`, metric: null };

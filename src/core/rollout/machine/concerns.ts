@@ -13,7 +13,7 @@ export const withConcern = (rollout: Rollout, concern: Concern): Rollout => {
 
 /** Records the concerns about the canary, at the end of a step or when its analysis is over. */
 export const withNewConcerns = (rollout: Rollout): Rollout => {
-  const isFinal = hasStageFlag(rollout.stage, 'isPointOfNoReturn');
+  const isFinal = hasStageFlag(rollout.stage, 'isPointOfNoReturn') || rollout.phase === 'passing';
   if (!isFinal && !hasStageFlag(rollout.stage, 'holdsStep')) return rollout;
   return listConcerns(rollout, isFinal).reduce(withConcern, rollout);
 };

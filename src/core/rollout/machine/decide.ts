@@ -51,7 +51,9 @@ import { updateStepRecord } from './steps.ts';
 import { withUncomparedDigestWarnings } from './tag-drift.ts';
 import {
   endJobWithRolloutPaused,
+  enterPhaseAfterSteps,
   enterTerminalPhase,
+  haltRollout,
   handleCancellation,
   rollBackOrHalt,
   startFailover,
@@ -169,6 +171,8 @@ const handleStageFailure = (
   failure: Reason,
   now: Ms,
 ): Rollout => {
+  if (rollout.phase === 'passing' && onFailure !== 'go-on')
+    return haltRollout({ ...rollout, phase: 'rolling-back' }, failure, now);
   const investigating =
     startDisruption(rollout, failure, now) ??
     repeatDisruptedCheck(rollout, failure, now) ??
@@ -273,6 +277,8 @@ const enterNextStage = (ended: Rollout, now: Ms): Rollout => {
       if (failure !== null) return enterTerminalPhase(rollout, 'halted', failure, now);
       return enterTerminalPhase(rollout, 'promoted', buildCompletedReason(rollout), now);
     }
+    case 'passing':
+      return enterTerminalPhase(rollout, 'passed', PASSED_REASON, now);
     default:
       return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
   }
@@ -288,6 +294,12 @@ const continueFallbackToCanary = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.stage.name === 'keep-canary' && needsMoreCanaryPods(rollout))
     return enterStageByName(rollout, 'keep-capacity', now);
   return enterTerminalPhase(rollout, 'halted', rollout.reason, now);
+};
+
+const PASSED_REASON: Reason = {
+  code: 'canary-passed',
+  text: 'The canary passed, and stable has all traffic again. The new version is not deployed yet',
+  metric: null,
 };
 
 const buildCompletedReason = (rollout: Rollout): Reason => ({
@@ -345,6 +357,6 @@ const finishStep = (rollout: Rollout, now: Ms): Rollout => {
   if (until !== null) return pauseAtUntilGate(rollout, until, now);
   const passedRollout = updateStepRecord(rollout, now, 'passed');
   const nextStep = passedRollout.step + 1;
-  if (nextStep >= passedRollout.plan.steps.length) return enterPhase(passedRollout, 'promoting', now);
+  if (nextStep >= passedRollout.plan.steps.length) return enterPhaseAfterSteps(passedRollout, now);
   return enterPhase({ ...passedRollout, step: nextStep }, 'progressing', now);
 };

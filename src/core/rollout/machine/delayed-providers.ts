@@ -14,6 +14,7 @@ import { findDelayedErrorProvider, findDelayedProvider } from '../../../base/mod
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { withWarnings } from '../../../base/model/update-rollout.ts';
 import { formatDuration, formatTime } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -189,7 +190,7 @@ export const recordDelayedSamples = (
  */
 export const withProviderLagWarning = (rollout: Rollout): Rollout => {
   const provider = findDelayedErrorProvider(rollout.plan);
-  if (provider === null || rollout.phase !== 'rolling-back') return rollout;
+  if (provider === null || !isWithdrawingCanary(rollout)) return rollout;
   const text = `The metrics provider lags by ${formatDuration(provider.delayMs)}, so these numbers do not include the canary's last requests and errors`;
   return rollout.record.warnings.includes(text) ? rollout : withWarnings(rollout, text);
 };

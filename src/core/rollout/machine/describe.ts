@@ -7,6 +7,7 @@ import { isControlDeployed } from '../../../base/model/recheck.ts';
 import { isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { formatDuration, formatPodCount, formatWeight } from '../../../base/util/format.ts';
 import { shortenMessage } from '../../../base/util/shorten.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -54,6 +55,9 @@ const getLogGroupTitle = (rollout: Rollout): string => {
     case 'promoting':
     case 'promoted':
       return 'Promote';
+    case 'passing':
+    case 'passed':
+      return 'Remove the canary';
     case 'rolling-back':
     case 'rolled-back':
       return 'Roll back';
@@ -136,7 +140,7 @@ const describeNewSuspectMetric = (before: Rollout, { verdict, dryRunFailure, nam
   if (dryRunFailure !== null && previousState?.dryRunFailure === null)
     return `Dry run, would have rolled back. ${name}: ${dryRunFailure.explanation}`;
   const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
-  if (!startsHolding || before.phase === 'rolling-back' || hasStageFlag(before.stage, 'omitsHoldWarning')) return null;
+  if (!startsHolding || isWithdrawingCanary(before) || hasStageFlag(before.stage, 'omitsHoldWarning')) return null;
   // Each further weight of the slow start already logs stable's latency.
   const isLatency = before.plan.metrics.some((spec) => spec.name === name && spec.kind === 'latency');
   if (isLatency && hasStageFlag(before.stage, 'mayRepeat')) return null;
@@ -280,6 +284,8 @@ const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout
   switch (after.phase) {
     case 'promoted':
       return [createLogEntry(after, event.now, `Promoted after ${durationText}`)];
+    case 'passed':
+      return [createLogEntry(after, event.now, `Passed after ${durationText}. Stable was not updated`)];
     case 'rolled-back': {
       // The whole reason was logged when the rollback began. An OOM kill may have been found only since then.
       const wasLogged = before.phase === 'rolling-back' && after.reason?.cause !== 'oom-killed';

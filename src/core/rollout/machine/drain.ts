@@ -1,4 +1,5 @@
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { computeScrapedPodShare } from '../../analysis/samples.ts';
 import { getIdleScrapesNeededForDrain, shouldReadDrainCounters } from './drain-counters.ts';
@@ -46,7 +47,7 @@ export const isDrainConfirmed = (rollout: Rollout, now: Ms): boolean =>
 
 /** True if a rollback with `route: replicas` stopped waiting while canary pods were still terminating. */
 const hasLingeringPodsInRollback = ({ phase, plan, observation }: Rollout): boolean =>
-  phase === 'rolling-back' && plan.capabilities.splitUnit === 'pods' && (observation?.canaryPods ?? 0) > 0;
+  isWithdrawingCanary({ phase }) && plan.capabilities.splitUnit === 'pods' && (observation?.canaryPods ?? 0) > 0;
 
 const isRequestCountMetric = (rollout: Rollout, name: string): boolean =>
   rollout.plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured');

@@ -8,6 +8,7 @@ import { isControlDeployed } from '../../../base/model/recheck.ts';
 import { RETRY_NEVER, type Rollout } from '../../../base/model/rollout.ts';
 import { isSplitByRouter, isStableOnOldVersion, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -37,7 +38,7 @@ const createFailureReason = (code: ReasonCode, text: string, metric: string | nu
 export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => {
   const definition = findStageDefinition(rollout);
   if (definition === null) return null;
-  if (rollout.phase === 'rolling-back') return checkStageFailure(rollout, definition, now);
+  if (isWithdrawingCanary(rollout)) return checkStageFailure(rollout, definition, now);
   if (rollout.promotion.committedAt === null) {
     const interruption =
       checkRolloutTimeout(rollout, now) ??
@@ -96,7 +97,7 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
   if (!isStableOnOldVersion(rollout.plan, observation.stable)) {
     const earlyUpdateHint =
       observation.stable.hasNewVersion === true && getWorkloadKind(target).updatesStable
-        ? '. Stable now runs the new version, and keeps it. To update stable from a deploy step, use `until: promotion`'
+        ? '. Stable now runs the new version, and keeps it. To deploy with another tool, run it after a step with `until: verdict`'
         : '';
     return createFailureReason(
       'stable-changed',
@@ -268,7 +269,7 @@ const MAX_API_OUTAGE_MS: Ms = 10 * 60_000;
 const MAX_TASK_STALL_MS: Ms = 60_000;
 
 const shouldWaitOutApiOutage = ({ phase, promotion }: Rollout): boolean =>
-  phase === 'rolling-back' || promotion.committedAt !== null;
+  isWithdrawingCanary({ phase }) || promotion.committedAt !== null;
 
 const getStageTimeoutMs = (rollout: Rollout, definition: StageDefinition): Ms => {
   const timeoutMs = definition.deadlineMs(rollout.plan);

@@ -5,15 +5,16 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedInPlace, isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import type { Until } from '../../../base/model/spec.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { formatWeight } from '../../../base/util/format.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
 
 export const formatUntilGate = (until: Until): string =>
-  `until: ${until.kind === 'promotion' ? 'promotion' : formatWeight(until.weight)}`;
+  `until: ${until.kind === 'weight' ? formatWeight(until.weight) : until.kind}`;
 
 /** True if the rollout was paused at an `until` gate, or is waiting for the user's deploy step. */
 export const isAtUntilGate = (rollout: Rollout): boolean =>
-  (rollout.phase === 'left' && rollout.control.isUntilReached) ||
+  (rollout.phase === 'left' && rollout.control.isUntilReached && !endsAtVerdict(rollout.plan)) ||
   (isStableDeployedByUser(rollout) && hasStageFlag(rollout.stage, 'awaitsUserDeploy'));
 
 const joinWithAnd = (names: readonly string[]): string =>
@@ -25,6 +26,10 @@ const findUntilPromotionProblem = (plan: Rollout['plan']): string | null =>
 /** Returns why a resumed rollout cannot stop at the job's `until`. Returns null if it can, or if `until` is not set. */
 export const findUntilGateProblem = (until: Until | null, { plan, step, promotion }: Rollout): string | null => {
   if (until === null) return null;
+  // The pre-flight checks depend on who updates stable, so a later job cannot change that.
+  if (endsAtVerdict(plan))
+    return until.kind === 'verdict' ? null : 'the rollout was started with `until: verdict`. Remove `until`';
+  if (until.kind === 'verdict') return '`until: verdict` must be set when the rollout starts';
   if (promotion.committedAt !== null)
     return `it is too late for \`until\`, because ${isStableUpdatedUnderTraffic(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
   if (until.kind === 'promotion') return findUntilPromotionProblem(plan);

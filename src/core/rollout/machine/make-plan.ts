@@ -13,10 +13,11 @@ import {
 } from '../../../base/model/plan.ts';
 import { toReplicaSteps } from '../../../base/model/pod-share.ts';
 import { getStepBucketWaitMs } from '../../../base/model/provider-delay.ts';
-import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
+import { countWeightsAfterSteps } from '../../../base/model/serving.ts';
 import type { AnalysisSpec, Spec, StepSpec } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { RouterCapabilities } from '../../../base/model/traffic.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { formatDuration, formatWeight } from '../../../base/util/format.ts';
 import {
   ALL_TRAFFIC,
@@ -203,7 +204,8 @@ const planWeightedSteps = (spec: Spec, { stableReplicas, capabilities }: PlanInp
   const hasHeaderRouting = spec.match !== undefined;
   // The share of the requests that `match` selects is unknown, so the canary starts with enough pods for its highest
   // weight in this rollout.
-  const maxWeight = spec.clusterOptions.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
+  const endsAtLastWeight = spec.clusterOptions.promoteAt === 'last-step' || endsAtVerdict(spec);
+  const maxWeight = endsAtLastWeight ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
   const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, needsApproval }): PlannedStep => {
     const weight = roundToRouterWeight(configuredWeight, capabilities.weightGranularity);
     const step = {
@@ -345,6 +347,7 @@ export const estimateMinRolloutDuration = (plan: Plan): Ms => {
     (total, _, index) => total + computeMinStepDuration(plan, index),
     getLoadStageDurationMs(plan),
   );
-  const laterStages = (plan.capabilities.supportsAllTraffic ? 2 : 0) + Number(isCanaryAnalysedAtFullLoad(plan));
-  return stepsMs + plan.timings.gitOpsRevertWaitMs + laterStages * computeMinStepDuration(plan, 'return');
+  return (
+    stepsMs + plan.timings.gitOpsRevertWaitMs + countWeightsAfterSteps(plan) * computeMinStepDuration(plan, 'return')
+  );
 };

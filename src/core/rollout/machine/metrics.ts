@@ -6,6 +6,7 @@ import type { Observation } from '../../../base/model/observation.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { formatCount, formatRatio } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
@@ -95,7 +96,7 @@ export const recordMetricSamples = (
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
   const podsWithDecreasedCounters = results.flatMap(({ podsWithCounterDrop }) => podsWithCounterDrop);
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
-  if (rollout.phase !== 'rolling-back') updatedRollout = expireBaselines(updatedRollout);
+  if (!isWithdrawingCanary(rollout)) updatedRollout = expireBaselines(updatedRollout);
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
     recordDryRunFailure(updatedRollout, metric, now),
   );

@@ -4,8 +4,9 @@ import type { OomKill, PodsState } from '../../../base/model/pods-state.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
+import { doesCanaryGetAllTraffic } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import {
@@ -27,7 +28,7 @@ const POD_POLL_INTERVAL_MS = { allReady: 60_000, someUnready: 10_000 } as const;
 const isPodAnalysisActive = ({ plan, phase, promotion, analysis }: Rollout): boolean =>
   plan.analysis.podsMode !== undefined &&
   !isControlDeployed(analysis) &&
-  phase !== 'rolling-back' &&
+  !isWithdrawingCanary({ phase }) &&
   promotion.committedAt === null;
 
 export const withPodPollDue = (rollout: Rollout): Rollout =>
@@ -104,7 +105,7 @@ export const needsFinalPodPoll = (rollout: Rollout): boolean => {
   )
     return false;
   const isLastStepOver = step === plan.steps.length - 1 && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0);
-  return isLastStepOver && pods.at < stage.countedUntil && isStableUpdatedUnderTraffic(plan);
+  return isLastStepOver && pods.at < stage.countedUntil && !doesCanaryGetAllTraffic(plan);
 };
 
 /** True if the next poll must also read the pods. */

@@ -8,6 +8,7 @@ import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-eve
 import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { addWeightChange } from '../../../base/model/timeline.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { listBypassMetrics, recordBypassTraffic } from './bypass-traffic.ts';
@@ -208,7 +209,7 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
  * rejection may be temporary.
  */
 const isPermanentRejection = ({ phase }: Rollout, outcome: Exclude<WriteOutcome, { kind: 'done' }>): boolean =>
-  outcome.kind === 'refused' && outcome.final && (phase !== 'rolling-back' || outcome.code === 'lock-lost');
+  outcome.kind === 'refused' && outcome.final && (!isWithdrawingCanary({ phase }) || outcome.code === 'lock-lost');
 
 const getWriteRetryDelayMs = ({ writeRetries }: Stage): Ms =>
   WRITE_RETRY_DELAYS_MS[Math.min(writeRetries, WRITE_RETRY_DELAYS_MS.length - 1)] ?? 0;

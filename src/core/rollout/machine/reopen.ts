@@ -13,6 +13,7 @@ import { disableKeepingFailedCanary } from './held-canary.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
 import { extendCheckDeadlines } from './phases/workflows.ts';
 import { createStageState, enterPhase, enterStageByName } from './stage.ts';
+import { startRollback } from './transitions.ts';
 
 /**
  * Prepares a saved rollout to run again. No effects are open, and the stage restarts with a new poll of the cluster.
@@ -47,6 +48,7 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
   });
   rollout = extendCheckDeadlines(rollout, Math.max(0, now - effects.savedAt), now);
   if (phase === 'rolling-back') rollout = disableKeepingFailedCanary(rollout);
+  if (phase === 'passing') return stopReason === null ? rollout : startRollback(rollout, stopReason, now);
   const isForward =
     phase !== 'rolling-back' && saved.promotion.committedAt === null && !hasStageFlag(saved.stage, 'isPointOfNoReturn');
   if (!isForward) return resumePromotionOrRollback(rollout, stopReason, now);

@@ -4,8 +4,10 @@ import type { Effect, OpenPhase, Rollout, TerminalPhase } from '../../../base/mo
 import { isTerminalPhase } from '../../../base/model/rollout.ts';
 import { findStableRequirement, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { withNewConcerns } from './concerns.ts';
 import { type Failover, formatFailoverWarning } from './phases/failover.ts';
 import { isCanaryDownAndStableUp, isUpdatedStableAtFault } from './phases/in-place.ts';
 import { hasHaltedAfterCleanup } from './phases/verify-stable.ts';
@@ -40,6 +42,13 @@ export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollo
  * write has ended.
  */
 export const startRollback = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
+  // A canary that has passed is already being removed. Only the outcome changes, so that no deploy step follows.
+  if (rollout.phase === 'passing')
+    return updateRollout(rollout, {
+      phase: 'rolling-back',
+      reason,
+      effects: { revision: rollout.effects.revision + 1 },
+    });
   const followsOtherDeployment = reason.deployment !== undefined;
   const isAbort = followsOtherDeployment || ['cancelled', 'aborted-by-user', 'superseded'].includes(reason.code);
   if (isStableUnableToTakeTraffic(rollout, rollout.observation))
@@ -50,6 +59,14 @@ export const startRollback = (rollout: Rollout, reason: Reason, now: Ms): Rollou
     'rolling-back',
     now,
   );
+};
+
+/** Starts what follows the last step: the promotion, or with `until: verdict` the removal of the canary. */
+export const enterPhaseAfterSteps = (rollout: Rollout, now: Ms): Rollout => {
+  if (!endsAtVerdict(rollout.plan)) return enterPhase(rollout, 'promoting', now);
+  if (isStableUnableToTakeTraffic(rollout, rollout.observation))
+    return startRollback(rollout, { code: 'stable-not-healthy', text: 'Stable has no ready pod', metric: null }, now);
+  return enterPhase(dropCancellableEffects(withNewConcerns({ ...rollout, phase: 'passing' })), 'passing', now);
 };
 
 /**
@@ -156,6 +173,7 @@ export const endJobWithRolloutPaused = (rollout: Rollout, by: string, reason: Re
 
 const STEP_VERDICT_BY_PHASE = {
   promoted: 'passed',
+  passed: 'passed',
   left: 'running',
   'rolled-back': 'failed',
   halted: 'failed',
@@ -163,7 +181,7 @@ const STEP_VERDICT_BY_PHASE = {
 
 /** Returns the phase in which a rollout that is about to end can be reopened, or null if that is not possible. */
 const findPhaseForReopeningRollout = (rollout: Rollout, terminalPhase: TerminalPhase): OpenPhase | null => {
-  if (terminalPhase === 'promoted' || terminalPhase === 'rolled-back') return null;
+  if (terminalPhase === 'promoted' || terminalPhase === 'passed' || terminalPhase === 'rolled-back') return null;
   if (hasHaltedAfterCleanup({ ...rollout, phase: terminalPhase })) return null;
   return isTerminalPhase(rollout.phase) ? null : rollout.phase;
 };

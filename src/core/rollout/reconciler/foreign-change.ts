@@ -3,6 +3,7 @@ import type { ObjectCache, WriteRequest } from '../../../base/kube/objects.ts';
 import { toCacheKey } from '../../../base/kube/refs.ts';
 import type { Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import type { Result } from '../../../base/util/units.ts';
 import { formatRouteChangedMessage } from '../machine/failure.ts';
 import { findWhoChangedRoute } from './changed-by.ts';
@@ -29,7 +30,7 @@ export const recordWrittenTrafficSplit = (writtenSplits: WrittenSplits, intent: 
  */
 const shouldCheckRouteForExternalChange = ({ phase, promotion, plan }: Rollout, intent: WriteIntent): boolean =>
   intent.kind === 'traffic' &&
-  phase !== 'rolling-back' &&
+  !isWithdrawingCanary({ phase }) &&
   promotion.committedAt === null &&
   plan.capabilities.splitUnit === 'requests';
 

@@ -21,6 +21,7 @@ import type { Effect, Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -151,7 +152,7 @@ const hasDesiredTraffic = (
   desiredTraffic: Traffic,
 ): boolean => {
   const { target, originalRoutes } = rollout.plan;
-  if (rollout.phase === 'rolling-back')
+  if (isWithdrawingCanary(rollout))
     return (
       wereAllRoutesRead(router, cache, target) && router.planRollback(cache, target, guard, originalRoutes).length === 0
     );

@@ -43,7 +43,7 @@ export const runRolloutToEnd = async (
     initialRollout,
     initialEvents,
   )) {
-    if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
+    if (rollout.phase === 'progressing' && ['promoting', 'passing', 'left'].includes(next.phase))
       finalStepPodReport ??= collectPodReport(getMemberContext(context, next), next);
     // A control deletes the canary's pods, so their logs are read before it.
     if (hasStageFlag(next.stage, 'isControl') && !hasStageFlag(rollout.stage, 'isControl'))

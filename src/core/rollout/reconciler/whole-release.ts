@@ -5,6 +5,7 @@ import type { ReconcileContext } from './context.ts';
 
 const getTaskLogGroup = ({ phase }: Rollout): string => {
   if (phase === 'preparing') return 'Prepare';
+  if (phase === 'passing') return 'Remove the canary';
   return phase === 'promoting' ? 'Promote' : 'Roll back';
 };
 

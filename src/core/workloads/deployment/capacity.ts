@@ -12,7 +12,9 @@ import {
 import { getPodSpec } from '../../../base/kube/pods.ts';
 import type { PeakResources } from '../../../base/model/outcome.ts';
 import { getNewVersionReplicas, type Plan } from '../../../base/model/plan.ts';
+import { doesCanaryGetAllTraffic } from '../../../base/model/serving.ts';
 import type { Target } from '../../../base/model/target.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { buildDryRunPod } from './canary/copy.ts';
 import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
 
@@ -41,7 +43,7 @@ export const getCanaryPodSpec = (cache: ObjectCache, target: Target, stable: Dep
  */
 export const computeMaxCanaryReplicas = (plan: Plan): number =>
   Math.max(
-    plan.capabilities.supportsAllTraffic && plan.promoteAt === 'all-traffic' ? getNewVersionReplicas(plan) : 0,
+    doesCanaryGetAllTraffic(plan) ? getNewVersionReplicas(plan) : 0,
     ...plan.steps.map(({ canaryReplicas }) => canaryReplicas),
   );
 
@@ -52,8 +54,8 @@ export const computeMaxCanaryReplicas = (plan: Plan): number =>
 export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | null => {
   const stable = findVersionDeployment(cache, plan.target, 'stable');
   if (stable === null) return null;
-  const replicas = getNewVersionReplicas(plan);
-  const { surge } = resolveUpdateLimits({ ...stable, replicas });
+  const replicas = endsAtVerdict(plan) ? plan.stableReplicas : getNewVersionReplicas(plan);
+  const surge = endsAtVerdict(plan) ? 0 : resolveUpdateLimits({ ...stable, replicas }).surge;
   const stablePod = computePodResources(
     getPodSpec({ spec: listVersionPods(cache, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
   );

@@ -56,7 +56,7 @@ const USE_APPLY_ADVICE = 'To release the whole file, use `apply` instead of `man
  * annotations, while the run's other warnings appear only in the log and the job summary.
  */
 const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
-  if (!['promoted', 'paused'].includes(getOutcomeStatus(outcome))) return [];
+  if (!['promoted', 'passed', 'paused'].includes(getOutcomeStatus(outcome))) return [];
   const rolloutFindings = outcome.kind === 'finished' ? (outcome.rollout.record.findings ?? []) : [];
   const findings = outcome.kind === 'first-release' ? outcome.findings : rolloutFindings;
   return findings.filter((finding): finding is typeof finding & { readonly rule: RuleId } =>

@@ -12,14 +12,17 @@ import {
 } from '../../../base/kube/owner.ts';
 import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
-import { isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import type { Target } from '../../../base/model/target.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { getDeploymentRef } from '../../../core/workloads/pods.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 import { buildIgnoreSnippet } from './ignore-snippets.ts';
 import { checkKeelPolicy, checkOpenShiftImageTriggers } from './image-automation.ts';
+
+const COMMIT_AFTER_VERDICT_ADVICE =
+  'Set `until: verdict`, and commit the new version to git in the next step (docs/guides/gitops.md).';
 
 const POD_TEMPLATE_PATH: FieldPath = ['f:spec', 'f:template'];
 
@@ -79,7 +82,7 @@ const checkFluxV1Ownership = ({ cache }: CheckContext, report: ReportFinding, re
   if (annotation === undefined || annotations['fluxcd.io/ignore'] === 'true') return;
   const where = formatObjectRef(ref);
   const text = 'Flux 1 applied this object. If Flux 1 is still running, its next sync restores the old version.';
-  const advice = `Set \`until: promotion\`, and commit the version to git once the canary has passed (docs/guides/gitops.md). If Flux 1 is no longer running, remove the annotation ${annotation}.`;
+  const advice = `${COMMIT_AFTER_VERDICT_ADVICE} If Flux 1 is no longer running, remove the annotation ${annotation}.`;
   report('flux-v1-managed', { where, message: `${where}: ${text}`, advice });
 };
 
@@ -115,10 +118,10 @@ const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: Rep
   };
 
   const workloadRef = findSelfRoutingWorkloadRef(target);
-  if (spec.policy.until?.kind !== 'promotion') {
+  if (spec.policy.until?.kind !== 'promotion' && !endsAtVerdict(spec)) {
     const advice =
       workloadRef === undefined
-        ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/guides/gitops.md).'
+        ? 'Set `until: verdict`, and update the owner in the next step (docs/guides/gitops.md).'
         : 'Release through the owning resource.';
     checkOwnersOf(workloadRef ?? getDeploymentRef(target, 'stable'), 'it will undo the promotion', advice);
   }
@@ -134,7 +137,8 @@ const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: Rep
 };
 
 const checkGitOpsManagesStable = (context: CheckContext, report: ReportFinding): void => {
-  const { cache, spec, target, plan } = context;
+  const { cache, spec, target } = context;
+  if (endsAtVerdict(spec)) return;
   const workloadRef = findSelfRoutingWorkloadRef(target);
   const ref = workloadRef ?? getDeploymentRef(target, 'stable');
   const where = formatObjectRef(ref);
@@ -151,10 +155,10 @@ const checkGitOpsManagesStable = (context: CheckContext, report: ReportFinding):
   }
   const managedPart = target.template === null ? 'image' : 'pod template';
   const text = `its ${managedPart} is managed by ${describeManagingTool(owner)}, which would revert the promotion ${REVERT_TIMING_BY_TOOL[owner.tool]}.`;
-  const canStopAtPromotion = workloadRef === undefined && (plan === null || !isStableUpdatedInPlace(plan));
-  const advice = canStopAtPromotion
-    ? 'Set `until: promotion` to end the job when the canary has passed. Then commit the new version to git, and finish with `command: resume` (docs/guides/gitops.md).'
-    : 'Release through git instead of this step, and let the GitOps controller update stable.';
+  const advice =
+    workloadRef === undefined
+      ? COMMIT_AFTER_VERDICT_ADVICE
+      : 'Release through git instead of this step, and let the GitOps controller update stable.';
   report('gitops-owns-stable', { where, message: `${where}: ${text}`, advice, allow: 'drift' });
 };
 
@@ -237,7 +241,7 @@ export const gitopsCheck = defineRule({
   check: (context, report) => {
     checkGitOpsManagesStable(context, report);
     checkOwnerReferences(context, report);
-    checkOpenShiftImageTriggers(context, report);
+    if (!endsAtVerdict(context.spec)) checkOpenShiftImageTriggers(context, report);
     checkKeelPolicy(context, report);
     checkGitOpsManagesCanary(context, report);
     checkGitOpsManagesRoutes(context, report);

@@ -6,6 +6,7 @@ import { listDeploymentPods } from '../../../base/kube/owned.ts';
 import { getPodSpec, listObjectItems } from '../../../base/kube/pods.ts';
 import { createListRef, formatObjectRef } from '../../../base/kube/refs.ts';
 import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asString } from '../../../base/util/shape.ts';
@@ -105,10 +106,11 @@ export const strategyCheck = defineRule({
   check: (context, report) => {
     const stable = findVersionDeployment(context.cache, context.target, 'stable');
     if (stable === null) return;
-    checkUpdateAvailability(context, report, stable);
+    const updatesStable = !endsAtVerdict(context.spec);
+    if (updatesStable) checkUpdateAvailability(context, report, stable);
     checkMinReadySeconds(context, report, stable);
     checkProgressDeadline(context, report, stable);
-    checkRevisionHistoryLimit(context, report, stable);
+    if (updatesStable) checkRevisionHistoryLimit(context, report, stable);
     checkTargetGroupReadinessGates(context, report, stable);
   },
 });

@@ -81,6 +81,25 @@ export const withoutDroppedFields = (live: KubeObject, desired: KubeObject, mana
   return pruneValue(live, desired, { appliedFields, otherManagerFields }) as KubeObject;
 };
 
+/** Removes the parts of a pod template or of config that only these managers have set, and that the manifest lacks. */
+export const withoutDroppedPodSettings = (live: KubeObject, desired: KubeObject, managers: RegExp): KubeObject => {
+  const { own = [], others = [] } = Object.groupBy(live.metadata.managedFields ?? [], ({ manager = '' }) =>
+    managers.test(manager) ? 'own' : 'others',
+  );
+  const otherManagerFields = others.map(({ fieldsV1 }) => asRecord(fieldsV1));
+  let pruned: unknown = live;
+  for (const entry of own) {
+    const fields = asRecord(entry.fieldsV1);
+    const appliedFields = {
+      'f:data': fields['f:data'],
+      'f:binaryData': fields['f:binaryData'],
+      'f:spec': { 'f:template': asRecord(fields['f:spec'])['f:template'] },
+    };
+    pruned = pruneValue(pruned, { spec: {}, ...desired }, { appliedFields, otherManagerFields });
+  }
+  return pruned as KubeObject;
+};
+
 /**
  * Returns entries that name `kubectl apply --server-side` as the owner of all the action's fields, so that it removes
  * those that the files later drop. kubectl does the same with its own client-side fields (`UpgradeManagedFields` in

@@ -1,9 +1,12 @@
 // Determines the objects that a release should leave in the cluster. They come from a Helm chart, from manifests, from
 // the workloads in the `followers` input or, for a rollback, from the previous release.
+
 import { createFinding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { getObjectAnnotation, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { CREATED_BY_ANNOTATION, simulateKubectlApply } from '../objects/apply.ts';
+import { isHookForLaterEvent, simulateDeployByOtherTool } from '../objects/other-tool.ts';
 import { readRecordToUndo } from '../objects/record.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { buildRollbackFromRecord } from './apply-rollback.ts';
@@ -43,5 +46,9 @@ export const loadDesiredRelease = async (
   const source = await wholeRelease.loadSource(namespace);
   if (!source.ok) return source;
   if (!spec.wholeRelease?.applyPaths.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
+  if (endsAtVerdict(spec)) {
+    const objects = source.value.objects.filter((object) => !isHookForLaterEvent(object));
+    return ok({ ...source.value, objects, via: 'apply', merge: simulateDeployByOtherTool });
+  }
   return ok({ ...source.value, via: 'apply', merge: simulateKubectlApply, isLeftOver: isFromUnpromotedRelease });
 };

@@ -104,7 +104,7 @@ export const checkJobSchedule = (
     report('job-after-canary', { where: plan.via, message, advice });
   }
   for (const { object, annotation } of migrations) {
-    if (annotation?.runsOnReleases !== 'none') continue;
+    if (annotation?.runsOnReleases !== 'none' || plan.isDeployedByOtherTool) continue;
     const name = `Job ${getNameOrPrefix(object)}`;
     const message = `${name} is not run, because its hook annotation names no install, upgrade or sync`;
     const advice = 'To run it after each release, make it a `PostSync` hook';

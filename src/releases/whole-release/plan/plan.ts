@@ -5,6 +5,7 @@ import { createFinding, type Finding, type ReportFinding, reportTo } from '../..
 import { recordFieldOwners } from '../../../base/kube/field-owners.ts';
 import type { ResourceKind } from '../../../base/kube/refs.ts';
 import { isRollingWorkloadKind, listWorkloadImages } from '../../../base/kube/workloads.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { MAX_OBJECT_CHANGES, type ObjectChange, type PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { KUBECTL_APPLY_MANAGER, listApplyManagers } from '../objects/managed-fields.ts';
@@ -127,7 +128,8 @@ const buildReleasePlanFromClusterDiff = (
   const stables = namedDeployments.map(({ live }) => live);
   checkHooksReplacingStableConfig(stables, configHooks, migrations, report);
   for (const workload of autoscaledWorkloads) checkAutoscaledReplicas(desiredRelease, workload, report);
-  if (via === 'apply' && undoneDigest === undefined) checkFieldsOfOtherApplyManagers(items, report);
+  if (via === 'apply' && undoneDigest === undefined && !endsAtVerdict(spec))
+    checkFieldsOfOtherApplyManagers(items, report);
   checkRollbackKeepsMigrations(planning, report);
   const others =
     via === 'followers' || isFirst
@@ -152,6 +154,7 @@ const buildReleasePlanFromClusterDiff = (
     ...(undoneDigest !== undefined && { undoneDigest }),
     ...(helm !== undefined && { helm: { ...helm, ...(keptObjects.length > 0 && { keptObjects: keptObjects }) } }),
     ...(isFirst && { isFirst }),
+    ...(endsAtVerdict(spec) && { isDeployedByOtherTool: true }),
     ...(runsOnlyJobs && { runsOnlyJobs }),
     fieldOwners: recordFieldOwners([
       ...configHooks,

@@ -9,6 +9,7 @@ import type { PortChange } from '../../../base/model/service-ports.ts';
 import { isSameServicePort, listTargetPortMoves, servicePortSchema } from '../../../base/model/service-ports.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import type { Target } from '../../../base/model/target.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { asRecord, asRecordArray, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { PlannedObject } from './compare.ts';
@@ -73,7 +74,8 @@ const checkTargetPortMoves = (
     const message = `${state}. It must reach both versions during this rollout, and can send to only one port`;
     report('target-port-shared', { where, message, advice: NAMED_PORT_ADVICE, allow: `Service/${service}` });
   } else {
-    const message = `${state}. Clients that bypass the route lose requests while stable's pods are replaced`;
+    const clients = endsAtVerdict(plan) ? 'All clients' : 'Clients that bypass the route';
+    const message = `${state}. ${clients} lose requests while stable's pods are replaced`;
     report('target-port-moves', { where, message, advice: NAMED_PORT_ADVICE });
   }
 };

@@ -9,6 +9,7 @@ import type { Plan } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WholeReleaseAdvance, WriteOutcome } from '../../../base/model/rollout-events.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import {
   NO_WHOLE_RELEASE_PROGRESS,
   type WholeReleaseProgress,
@@ -87,7 +88,7 @@ const loadTemplateSources = async (context: TaskContext): Promise<TaskInput<read
 
 export const createWholeReleaseDriver = (wholeRelease: WholeRelease): WholeReleaseDriver => {
   const buildTaskContext = (
-    { plan: rolloutPlan }: Rollout,
+    { plan: rolloutPlan, phase }: Rollout,
     log: TaskContext['log'],
     memberPlans: readonly Plan[] = [rolloutPlan],
   ): TaskContext | null => {
@@ -100,6 +101,7 @@ export const createWholeReleaseDriver = (wholeRelease: WholeRelease): WholeRelea
       plan,
       stable,
       rolloutId,
+      hasPassed: phase === 'passing',
       readyTimeoutMs: timings.readyTimeoutMs,
       rolloutPlan,
       run,
@@ -116,7 +118,7 @@ export const createWholeReleaseDriver = (wholeRelease: WholeRelease): WholeRelea
         context,
         step,
         progress,
-        rollout.phase === 'rolling-back' || rollout.promotion.isUndoing,
+        isWithdrawingCanary(rollout) || rollout.promotion.isUndoing,
       );
       if (tasks.every(({ key }) => progress.finishedTasks.includes(key))) return null;
       const taskRun = await runTasksUntilBlocked(context, tasks, progress, shouldContinue);

@@ -3,7 +3,7 @@
 
 import { createApiTimeout } from '../../../base/calls/retry.ts';
 import { giveFieldsToOwners, isDeployToolEntry } from '../../../base/kube/field-owners.ts';
-import { type KubeObject, type ManagedFieldsEntry, SERVICE } from '../../../base/kube/objects.ts';
+import { getObjectAnnotation, type KubeObject, type ManagedFieldsEntry, SERVICE } from '../../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { isJobOrPod } from '../../../base/kube/workloads.ts';
 import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
@@ -14,6 +14,7 @@ import type { HelmClient } from '../helm/client.ts';
 import { buildFieldConflictFinding, findApplyConflicts } from '../helm/conflicts.ts';
 import {
   giveChartFieldsToOwners,
+  HELM_RELEASE_NAME_ANNOTATION,
   isHelmFieldsEntry,
   needsManagedFieldsRepair,
   selectRemainingFieldConflicts,
@@ -35,7 +36,9 @@ const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: 
   const key = toCacheKey(ref);
   const recorded = [plan, ...memberPlans].find(({ fieldOwners }) => fieldOwners?.[key])?.fieldOwners?.[key] ?? [];
   const buildEntries = (live: KubeObject): readonly ManagedFieldsEntry[] => {
-    if (plan.helm !== undefined)
+    const isLeftToHelm =
+      plan.isDeployedByOtherTool && getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION) !== undefined;
+    if (plan.helm !== undefined || isLeftToHelm)
       return giveChartFieldsToOwners(live, isReleased ? recorded.filter(isHelmFieldsEntry) : recorded);
     // A new object that outlives a rejected release has no earlier owner, and the team's next apply adopts it.
     if (!isReleased && readCreatingRolloutId(live) !== context.rolloutId) return giveFieldsToOwners(live, recorded);

@@ -332,6 +332,9 @@ export const buildMigrationCleanupTask = (
     // (pkg/action/hooks.go).
     if (!belongsToMigration(live, migration) || ref.kind === 'CustomResourceDefinition') return false;
     const run = await readMigrationRunState(context.wholeRelease, live);
+    // The team's own tool creates the Job again, and Helm refuses to if one of that name exists.
+    if (context.plan.isDeployedByOtherTool && step === 'clean-up' && isJobOrPod(ref) && run.state === 'passed')
+      return true;
     const readsCopies = getObjectAnnotation(live, READS_COPIES_ANNOTATION) !== undefined;
     return shouldDeleteByHookPolicy(migration, run) || (run.state === 'passed' && isPromoted && readsCopies);
   };

@@ -1,10 +1,12 @@
 // Works out what a release makes of one live object. Its tasks write this, and its rollback record predicts it.
+
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { withPinnedImages } from '../../../base/kube/workloads.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { simulateKubectlApply, withLastAppliedAnnotation } from '../objects/apply.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
+import { simulateDeployByOtherTool } from '../objects/other-tool.ts';
 import { withAutoscaledReplicas } from '../objects/replicas.ts';
 import { withDataPreserved } from '../objects/retention.ts';
 import { restoreReplacedObject } from '../rollback/replaced.ts';
@@ -26,6 +28,12 @@ const loadEarlierVersion = async (
   return ok(restored && withDataPreserved(restored, live));
 };
 
+/** Returns an object of `apply` as kubectl, or the team's own tool, would leave it. */
+const simulateManifestApply = ({ plan }: TaskContext, desired: KubeObject, live: KubeObject | null): KubeObject => {
+  if (live === null) return withLastAppliedAnnotation(desired);
+  return plan.isDeployedByOtherTool ? simulateDeployByOtherTool(desired, live) : simulateKubectlApply(desired, live);
+};
+
 const loadVersionFromFiles = async (
   context: TaskContext,
   ref: ObjectRef,
@@ -33,8 +41,7 @@ const loadVersionFromFiles = async (
 ): Promise<TaskInput<KubeObject>> => {
   const desired = await loadReleaseObject(context, ref);
   if (!desired.ok) return desired;
-  if (context.plan.helm === undefined)
-    return ok(live === null ? withLastAppliedAnnotation(desired.value) : simulateKubectlApply(desired.value, live));
+  if (context.plan.helm === undefined) return ok(simulateManifestApply(context, desired.value, live));
   if (live === null) return desired;
   const installed = findObjectByRef(await loadInstalledObjects(context), ref, context.stable.namespace);
   return ok(simulateHelmUpgrade(installed ?? {}, desired.value, live));

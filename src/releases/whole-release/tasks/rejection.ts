@@ -22,6 +22,7 @@ import { holdsDataOfOthers, withDataPreserved } from '../objects/retention.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
 import { listEntriesOfObject, restoreReplacedObject } from '../rollback/replaced.ts';
+import { readHookDeleteResults } from '../source/annotated-jobs.ts';
 import { findCreatedObjectsToKeep } from './created-objects.ts';
 import { deleteObjectIfSafe, isClaimOperatorResource } from './delete.ts';
 import { formatDeleteCommands, formatObjectNames } from './early-objects.ts';
@@ -140,6 +141,10 @@ const readOwnObjects = async (
   return ok(objects);
 };
 
+/** The team's own tool deletes such a Secret after each deploy, and Helm fails if it exists beforehand. */
+const isTemporaryHookSecret = (live: KubeObject): boolean =>
+  live.kind === 'Secret' && readHookDeleteResults(live).includes('succeeded');
+
 const removeNewObjects = async (context: TaskContext, earlyRefs: readonly ObjectRef[]): Promise<TaskResult> => {
   const { wholeRelease, stable, plan } = context;
   const hooks = await readReplacedHooks(context);
@@ -156,7 +161,8 @@ const removeNewObjects = async (context: TaskContext, earlyRefs: readonly Object
   }
 
   const options = { rejectedDeployments: plan.group ?? [] };
-  const keptRefs = await findCreatedObjectsToKeep(wholeRelease, stable.namespace, created.value, options);
+  const candidates = created.value.filter(({ live }) => !(plan.isDeployedByOtherTool && isTemporaryHookSecret(live)));
+  const keptRefs = await findCreatedObjectsToKeep(wholeRelease, stable.namespace, candidates, options);
   if (keptRefs === null) return { kind: 'unreachable', why: "the users of the release's new objects" };
   for (const { ref, live } of created.value.toReversed()) {
     if (keptRefs.includes(ref)) continue;
@@ -175,6 +181,7 @@ const removeNewObjects = async (context: TaskContext, earlyRefs: readonly Object
   let text = `These new objects stay, because they may hold data or be in use: ${formatObjectNames(keptRefs)}. `;
   if (keptRefs.length === 0) text = '';
   if (undeleted.length > 0) text += `Could not delete ${formatObjectNames(undeleted)}. `;
+  if (context.hasPassed) return { kind: 'done', note: `${text}Your deploy command adopts them` };
   text += 'The next release adopts them. If nothing needs them, this removes them with their data:';
   return { kind: 'done', note: `${text}\n${formatDeleteCommands(remainingRefs.toReversed())}` };
 };

@@ -1,5 +1,6 @@
 // Lists, in order, the tasks for each phase (prepare, promote, revert, finish and clean-up) of a release with the
 // `helm`, `apply`, `followers` or `migrations` input.
+
 import { isSameConfig } from '../../../base/kube/config-names.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import { isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
@@ -43,6 +44,7 @@ import {
   listMigrationTasks,
 } from './migrations.ts';
 import { buildApplyChangeTask } from './objects.ts';
+import { listLeaveToOtherToolTasks } from './other-tool.ts';
 import { buildAwaitReadyTask } from './readiness.ts';
 import { listUndoEarlyWritesTasks } from './rejection.ts';
 import {
@@ -272,9 +274,10 @@ const listCleanUpTasks = (
     for (const ref of [...possiblyKeptChanges.map(({ ref }) => ref), ...(helm.keptObjects ?? [])])
       tasks.push(buildRemoveKeepPolicyTask(context, ref));
   }
+  tasks.push(...listLeaveToOtherToolTasks(context));
   tasks.push(buildHandOverTask(context, 'clean-up', isRolledBack));
   tasks.push(buildDeleteUnusedRecordsTask(context));
-  if (!isRolledBack) return tasks;
+  if (!isRolledBack || context.hasPassed) return tasks;
 
   const startedMigrations = migrations
     .filter((migration) => isJobOrPod(migration.ref) && buildStartMigrationTaskKey(migration) in startTimes)

@@ -16,6 +16,8 @@ export interface TaskContext {
   readonly plan: PlannedWholeRelease;
   readonly stable: ObjectRef;
   readonly rolloutId: string;
+  /** True while the early writes are undone after a canary that has passed, with `until: verdict`. */
+  readonly hasPassed?: boolean;
   readonly readyTimeoutMs: Ms;
   /** The rollout's plan, or null for a release without a canary. */
   readonly rolloutPlan: Plan | null;

@@ -9,11 +9,12 @@ import { isTerminalPhase, type Rollout } from '../../../../base/model/rollout.ts
 import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import { isAwaitingApproval } from '../waiting.ts';
 
-/** A group is open while any member is, and halted if any member is. */
+/** A group is open while any member is, and halted if any member is. It has passed only if all have. */
 const PHASE_PRECEDENCE: readonly ((member: Rollout) => boolean)[] = [
   ({ phase }) => !isTerminalPhase(phase),
   ({ phase }) => phase === 'halted',
   ({ control }) => control.phaseOnReopen !== null,
+  ({ phase }) => phase !== 'passed',
 ];
 
 const hasOwnReason = ({ reason }: Rollout): boolean => reason !== null && reason.deployment === undefined;

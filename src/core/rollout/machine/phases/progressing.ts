@@ -1,7 +1,7 @@
 import { hasMatchStep } from '../../../../base/model/matched-users.ts';
 import { getNewVersionReplicas, type PlannedStep } from '../../../../base/model/plan.ts';
 import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
-import { isSplitByRouter, isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
+import { doesCanaryGetAllTraffic, isSplitByRouter } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
@@ -79,7 +79,7 @@ const buildScaleUpForNextWeightIntent = (rollout: Rollout): WriteIntent | null =
   if (!isSplitByRouter(rollout) || !needsMorePodsThanPreviousStep(rollout, step + 1) || !isWeightAboutToRise(rollout))
     return null;
   const nextStep = plan.steps[step + 1];
-  if (nextStep === undefined && isStableUpdatedInPlace(plan)) return null;
+  if (nextStep === undefined && !doesCanaryGetAllTraffic(plan)) return null;
   const replicas = nextStep === undefined ? getFullCanarySize(rollout) : computeStepReplicas(rollout, nextStep);
   return (observation?.canary?.replicas ?? replicas) < replicas
     ? { kind: 'workload', stage: { kind: 'canary', replicas } }

@@ -1,0 +1,31 @@
+// Predicts what Helm, Argo CD or Flux will make of rendered manifests, for `apply` with `until: verdict`.
+
+import { getObjectAnnotation, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import { isJobOrPod } from '../../../base/kube/workloads.ts';
+import { withoutDroppedPodSettings } from './managed-fields.ts';
+import { threeWayMerge } from './merge.ts';
+import { withStringDataEncoded } from './secret-data.ts';
+
+/** The field managers of the tools that remove a field once their files no longer have it. */
+const DEPLOY_TOOL_MANAGERS =
+  /^(helm|helm-controller|kustomize-controller|argocd-controller|kubectl|terraform-provider-helm.*)$/;
+
+/**
+ * Returns the object as the team's tool will leave it. Most tools write no last-applied annotation, so `kubectl apply`
+ * would keep a variable or a key that the release removes, and the canary would not test its absence.
+ */
+export const simulateDeployByOtherTool = (desired: KubeObject, live: KubeObject): KubeObject => {
+  // These tools can replace a Job, while the API server would refuse a patch of it.
+  if (isJobOrPod(live)) return live;
+  const lastApplied = readLastAppliedConfig(live);
+  // The tool adds its own labels and annotations, so their absence from the files is no change.
+  const original = lastApplied === null ? {} : { ...withStringDataEncoded(lastApplied), metadata: {} };
+  const encoded = withStringDataEncoded(desired);
+  return threeWayMerge(original, encoded, withoutDroppedPodSettings(live, encoded, DEPLOY_TOOL_MANAGERS));
+};
+
+/** True for a hook that `helm template` prints but that does not precede an update, such as a chart's test Pod. */
+export const isHookForLaterEvent = (object: KubeObject): boolean => {
+  const events = getObjectAnnotation(object, 'argocd.argoproj.io/hook') ?? getObjectAnnotation(object, 'helm.sh/hook');
+  return events !== undefined && !/\b(pre-upgrade|PreSync|Sync)\b/.test(events);
+};

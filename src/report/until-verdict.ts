@@ -1,0 +1,43 @@
+// Describes what a release with `until: verdict` has tested, and what it leaves to the team's own deploy command.
+
+import { isJobOrPod } from '../base/kube/workloads.ts';
+import { getLeadMember, listMembers } from '../base/model/group.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { isStableOnOldVersion } from '../base/model/serving.ts';
+import { formatWeight } from '../base/util/format.ts';
+import { boldText, type InlineText, inlineCode, inlineText, joinInline } from './inline.ts';
+import { formatOldAndNewVersion } from './versions.ts';
+
+export const NOTHING_TESTED_NOTE =
+  'Nothing was tested or changed. Your own deploy command releases this version, and that is not analysed.';
+
+const describeTestedVersion = ({ plan: { target }, record }: Rollout): InlineText => {
+  const images = joinInline(
+    target.images.map(({ image }) => inlineCode(image)),
+    ', ',
+  );
+  const template = target.template === null ? "stable's pod template and config" : 'the new pod template';
+  const weight = formatWeight(Math.max(0, ...record.steps.map((step) => step.weight)));
+  return inlineText`The canary of ${target.deployment} ran ${images} with ${template}, at up to ${weight} of traffic.`;
+};
+
+const describeStable = (rollout: Rollout): InlineText => {
+  const changed = listMembers(rollout).find(
+    ({ plan, observation }) => observation !== null && !isStableOnOldVersion(plan, observation.stable),
+  );
+  if (changed !== undefined)
+    return inlineText`Another client changed ${changed.plan.target.deployment} after the last step.`;
+  return inlineText`${boldText(inlineText`Stable has not changed.`)} It runs ${formatOldAndNewVersion(rollout.plan).oldVersion}, and has all traffic again.`;
+};
+
+export const describePassedCanary = (rollout: Rollout): readonly InlineText[] => {
+  const lines = [
+    ...listMembers(rollout).map(describeTestedVersion),
+    describeStable(rollout),
+    inlineText`Your own deploy command updates stable. ${boldText(inlineText`That update is not analysed.`)}`,
+  ];
+  const migrations = getLeadMember(rollout).plan.target.wholeRelease?.migrations ?? [];
+  if (migrations.some(({ ref, when }) => when === 'before' && isJobOrPod(ref)))
+    lines.push(inlineText`The migrations have run, and are not undone. Your deploy command may run them again.`);
+  return lines;
+};

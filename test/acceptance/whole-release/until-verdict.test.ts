@@ -1,0 +1,85 @@
+import { describe, expect, test } from 'vitest';
+import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import { buildConfigMapManifest, buildDeploymentManifest, buildServiceManifest } from '../../sandbox/manifests.ts';
+import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { buildGroupRelease, expectGroupOnVersion, inGroupShop } from '../harness/group-shop.ts';
+import { expectStatus } from '../harness/rollout-control.ts';
+import { editObject, inTeam, listObjectNames, TEAM_TOOLS } from '../harness/team.ts';
+
+const VERDICT = { until: 'verdict' };
+const HELM_RELEASE = { 'meta.helm.sh/release-name': 'shop', 'meta.helm.sh/release-namespace': 'shop' };
+
+const buildSecret = (name: string, metadata = {}): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name, namespace: 'shop', ...metadata },
+  stringData: { KEY: 'a-key-of-the-new-version' },
+});
+
+describe.each(TEAM_TOOLS)('`until: verdict` with `%s` and three services', (tool) => {
+  test('runs the migration and all canaries, and then removes everything', () =>
+    inGroupShop(tool, async (team) => {
+      const release = await team.deploy(
+        [...buildGroupRelease('2'), buildConfigMapManifest('flags', { A: '1' })],
+        VERDICT,
+      );
+
+      expectStatus(release, 'passed', 'canary-passed', 0);
+      expect(release.result).toMatchObject({ services: Array(3).fill({ status: 'passed' }) });
+      expect(team.jobs).toHaveLength(1);
+      expect(listObjectNames(team, 'batch/v1', 'Job')).toEqual([]);
+      expect(listObjectNames(team, 'v1', 'ConfigMap')).not.toContain('flags');
+      expectGroupOnVersion(team, '1');
+    }));
+
+  test('fails the step if only the new config is bad', () =>
+    inGroupShop(tool, async (team) => {
+      const release = await team.deploy(buildGroupRelease('1', { mode: 'broken' }), {
+        ...VERDICT,
+        metrics: ERRORS_METRIC,
+        interval: '30s',
+      });
+
+      expectStatus(release, 'rolled-back', 'metric-failed', 1);
+      expectGroupOnVersion(team, '1');
+    }));
+
+  test('passes without a write if only the worker changes', () =>
+    inGroupShop(tool, async (team) => {
+      const release = await team.deploy(buildGroupRelease('2', { web: '1', api: '1', admin: '1', mode: '1' }), VERDICT);
+
+      expectStatus(release, 'passed', 'nothing-to-test', 0);
+      expect(team.cluster.writes()).toEqual([]);
+    }));
+
+  test('passes a first release without a write, but rejects a name that the files do not have', () =>
+    inGroupShop(tool, async (team) => {
+      const objects = [buildDeploymentManifest('cart', '1'), buildServiceManifest('cart')];
+
+      expectStatus(await team.deploy(objects, { ...VERDICT, deployment: 'cart' }), 'passed', 'nothing-to-test', 0);
+      expectStatus(await team.deploy(objects, { ...VERDICT, deployment: 'crat' }), 'rejected', 'invalid-config', 1);
+      expect(team.cluster.writes()).toEqual([]);
+    }));
+});
+
+test('a new Secret of a rendered chart stays for Helm to adopt, unless it is a temporary hook', () =>
+  inTeam({ tool: 'apply', installed: buildGroupRelease('1'), inputs: { deployment: 'web' } }, async (team) => {
+    editObject(team, team.object('Deployment', 'web'), ({ metadata }) =>
+      Object.assign(metadata.annotations ?? {}, HELM_RELEASE),
+    );
+    const secrets = [
+      buildSecret('mail'),
+      buildSecret('cache', { labels: { 'app.kubernetes.io/instance': 'redis' } }),
+      buildSecret('test', { annotations: { 'helm.sh/hook': 'test' } }),
+      buildSecret('hook', {
+        annotations: { 'helm.sh/hook': 'pre-upgrade', 'helm.sh/hook-delete-policy': 'hook-succeeded' },
+      }),
+    ];
+
+    expectStatus(await team.deploy([...buildGroupRelease('2'), ...secrets], VERDICT), 'passed', 'canary-passed', 0);
+    expect(listObjectNames(team, 'v1', 'Secret')).toEqual(['cache', 'mail']);
+    const [cache, mail] = ['cache', 'mail'].map((name) => team.cluster.get('v1', 'Secret', 'shop', name)?.metadata);
+    expect(mail?.annotations).toEqual(HELM_RELEASE);
+    expect(mail?.labels).toEqual({ 'app.kubernetes.io/managed-by': 'Helm' });
+    expect(cache?.annotations).toEqual({ ...HELM_RELEASE, 'meta.helm.sh/release-name': 'redis' });
+  }));
