@@ -21,6 +21,7 @@ import { findConfigChanges } from './config-changes.ts';
 import type { PreflightContext } from './context.ts';
 import { addDryRunCanaryPodToCache, DRY_RUN_TOKEN } from './dry-run.ts';
 import { planLoadTest } from './load.ts';
+import { findOwnerThatUpdatesStable } from './rules/gitops/ownership.ts';
 import { planSmokeTests } from './smoke.ts';
 import { type MetricsCheckResult, validateMetrics } from './validate-metrics.ts';
 import { resolveWeightGranularity } from './weight-granularity.ts';
@@ -121,6 +122,7 @@ const buildPlanFromCache = (
     calibrations,
     readsPerPoll: lightReads.length,
     smokeTests: planSmokeTests(spec, target, cache),
+    stableOwner: findOwnerThatUpdatesStable({ cache, spec, target }),
     load: planLoadTest(spec, target, cache),
     serviceProfile: parseLastReleaseAnnotation(cache.get(workload.getStableRef(target.namespace, target.deployment)))
       .profile,

@@ -95,7 +95,10 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
   const settings = metrics.length === 0 ? inlineText`cluster` : inlineText`cluster and ${inlineCode(providerInput)}`;
   // Without its quotes, the namespace would equal a line of the kubeconfig, and the runner masks each line of a secret.
   const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: "${target.namespace}"`)}, and the ${settings} settings of the release`;
-  const choices = rollout.promotion.committedAt === null ? PAUSED_COMMANDS : AWAITING_DEPLOY_COMMANDS;
+  const choices =
+    rollout.promotion.committedAt === null
+      ? PAUSED_COMMANDS
+      : AWAITING_DEPLOY_COMMANDS.filter(([command]) => command !== 'promote' || rollout.plan.stableOwner === undefined);
   const lines = choices.map(
     ([command, purpose]) => `- ${toMarkdown(inlineText`${purpose}: ${describeWaysToSendCommand(rollout, command)}`)}`,
   );

@@ -170,7 +170,8 @@ const listAdviceBeforeStableUpdate = (rollout: Rollout): readonly InlineText[] =
  * Lists how to finish or undo a rollout that halted after automatic rollback stopped being available. The advice
  * depends on the cause.
  */
-const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] => {
+const listAdviceAfterStableUpdate = (rollout: Rollout): readonly (InlineText | null)[] => {
+  const canUpdateStable = rollout.plan.stableOwner === undefined;
   const { oldVersion, newVersion } = formatOldAndNewVersion(rollout.plan);
   const promote = inlineText`a job with ${inlineCode('command: promote')} and ${inlineCode(`deployment: ${rollout.plan.target.deployment}`)} (with the cluster and metrics inputs of the release)`;
   const finish = inlineText`checks that stable runs the analysed version, shifts traffic back to it in analysed steps and ${describeCanaryCleanup(rollout.plan.target, 'one')}`;
@@ -182,7 +183,9 @@ const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] =>
     case 'stable-not-updated':
       return [
         inlineText`Finish with your own deploy step: update stable to the analysed image (${newVersion}), then run ${inlineCode('command: resume')}.`,
-        inlineText`Or finish without it: run ${promote}. It updates stable itself, then ${finish}.`,
+        canUpdateStable
+          ? inlineText`Or finish without it: run ${promote}. It updates stable itself, then ${finish}.`
+          : null,
         describeHowToUndoHaltedRollout(rollout, oldVersion),
       ];
     case 'image-moved':
@@ -195,7 +198,7 @@ const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] =>
       ];
     default:
       return [
-        inlineText`Finish: fix the cause named in the headline, then run ${promote}. It updates stable to ${newVersion} if necessary, ${finish}.`,
+        inlineText`Finish: fix the cause named in the headline, then run ${promote}. It ${canUpdateStable ? inlineText`updates stable to ${newVersion} if necessary, ` : ''}${finish}.`,
         describeHowToUndoHaltedRollout(rollout, oldVersion),
       ];
   }

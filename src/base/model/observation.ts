@@ -101,7 +101,12 @@ export type VersionStatus = Infer<typeof versionStatusSchema>;
 const missingPodsSchema = z.object({ since: instantSchema, text: textSchema }).exactOptional();
 
 const progressSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('done'), missingPods: missingPodsSchema }),
+  z.object({
+    kind: z.literal('done'),
+    missingPods: missingPodsSchema,
+    /** Names the fields in which the updated stable's pod template differs from the canary's. */
+    untestedChanges: textSchema.exactOptional(),
+  }),
   z.object({ kind: z.literal('pending'), waitingFor: textSchema, missingPods: missingPodsSchema }),
   z.object({ kind: z.literal('failed'), code: reasonCodeSchema, reason: textSchema }),
 ]);

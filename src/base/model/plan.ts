@@ -288,6 +288,11 @@ export const planSchema = z.object({
   /** When stable is updated. With `last-step`, it is updated in place while the canary keeps its last weight. */
   promoteAt: promoteAtSchema,
   /**
+   * The GitOps tool or operator that manages stable, if pre-flight accepted that only because of `until: promotion`. No
+   * later command may then make the rollout update stable.
+   */
+  stableOwner: textSchema.exactOptional(),
+  /**
    * The metrics that the action scrapes directly from the pods by default, in addition to querying the metrics
    * provider. Unset if the user set the `scrape` input, or if no metric counts requests in Prometheus.
    */

@@ -212,11 +212,12 @@ const chooseTakeoverAction = (input: RecoveryInput, saved: Rollout, isRevertToSt
 
 /**
  * True if this is a later job of the workflow run that started the rollout. Only a later job may continue a rollout
- * that `until` paused, because it has passed the workflow's approvals or tests.
+ * that `until` paused, because it has passed the workflow's approvals or tests. Runs of the CLI have no order,
+ * so one that repeats the same `until` is taken for a retry.
  */
 const isLaterJobOfSameRun = (run: RunInfo, originalRun: RunInfo): boolean =>
   originalRun.order === undefined
-    ? !isWorkflowRerun(run)
+    ? run.order !== undefined && !isWorkflowRerun(run)
     : isSameWorkflowRun(run, originalRun) && !isLaterAttemptOfStep(run, originalRun);
 
 export const ORPHANED_ROLLOUT_REASON: Reason = {

@@ -7,6 +7,7 @@ import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { withoutEvidence } from '../../analysis/samples.ts';
 import { formatUntilGate } from './gates.ts';
+import { isStableDeployedByUser } from './phases/in-place.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import { enterStageByName } from './stage.ts';
 import { wasCanaryAnalysed } from './step-gate.ts';
@@ -54,6 +55,12 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
       if (rollout.control.paused !== null || isAtUserDeployStep(rollout)) return null;
       return 'the rollout is neither paused nor waiting for approval';
     case 'promote':
+      if (
+        rollout.plan.stableOwner !== undefined &&
+        isAtUserDeployStep(rollout) &&
+        rollout.promotion.haltReason === undefined
+      )
+        return `${rollout.plan.stableOwner} manages stable, and would undo an update by this action. Commit the new version, then run \`command: resume\``;
       if (rollout.promotion.committedAt !== null && !isPromotionStopped(rollout))
         return 'the rollout is already being promoted';
       return findApproverProblem(rollout, command.sender);
@@ -126,11 +133,13 @@ const applyCommand = (rollout: Rollout, command: RolloutCommand, now: Ms): Rollo
       return updateRollout(rollout, { control: { paused: { by, since: now } } });
     case 'resume':
       return resumeRollout(rollout, by, now);
-    case 'promote':
+    case 'promote': {
+      const isUntilReached = rollout.plan.stableOwner === undefined || rollout.promotion.committedAt !== null;
       return promoteRollout(
-        updateRollout(rollout, { control: { paused: null, approval: null, skipsSteps: true, isUntilReached: true } }),
+        updateRollout(rollout, { control: { paused: null, approval: null, skipsSteps: true, isUntilReached } }),
         now,
       );
+    }
     case 'abort':
       return abortRollout(rollout, by, now);
   }
@@ -161,7 +170,8 @@ const promoteRollout = (rollout: Rollout, now: Ms): Rollout => {
       reason: null,
       analysis: { metrics: rollout.analysis.metrics.map(withoutEvidence) },
     });
-    return enterStageByName(dropCancellableEffects(resetRollout), 'update-stable', now);
+    const stage = isStableDeployedByUser(rollout) ? 'await-stable' : 'update-stable';
+    return enterStageByName(dropCancellableEffects(resetRollout), stage, now);
   }
   if (rollout.phase !== 'progressing' || !wasCanaryAnalysed(rollout)) return rollout;
   return skipRemainingSteps(rollout, now);

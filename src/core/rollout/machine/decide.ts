@@ -35,7 +35,7 @@ import { findFailoverDuringStableWait } from './phases/failover.ts';
 import { isStableDeployedByUser, needsMoreCanaryPods, shouldPauseAtPromotion } from './phases/in-place.ts';
 import { withUnusedMatchWarning } from './phases/match.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
-import { withMissingPodsWarning } from './phases/promoting.ts';
+import { withMissingPodsWarning, withUntestedChangesWarning } from './phases/promoting.ts';
 import type { StageDefinition } from './phases/stage-definition.ts';
 import { findFailureAfterPromotion } from './phases/verify-stable.ts';
 import { findFreshObservation } from './phases/waits.ts';
@@ -250,7 +250,7 @@ const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
   wereAllMetricsQueriedInStage(rollout, now);
 
 const enterNextStage = (ended: Rollout, now: Ms): Rollout => {
-  const rollout = withMissingPodsWarning(withNewConcerns(ended));
+  const rollout = withUntestedChangesWarning(withMissingPodsWarning(withNewConcerns(ended)));
   if (hasStageFlag(rollout.stage, 'awaitsReplacedPods')) return finishDisruption(rollout, now);
   if (hasStageFlag(rollout.stage, 'isControl')) return advanceControl(rollout, now);
   if (hasStageFlag(rollout.stage, 'isRecheck')) return finishRecheck(rollout, now);

@@ -33,6 +33,8 @@ export const findUntilGateProblem = (until: Until | null, { plan, step, promotio
   if (promotion.committedAt !== null)
     return `it is too late for \`until\`, because ${isStableUpdatedUnderTraffic(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
   if (until.kind === 'promotion') return findUntilPromotionProblem(plan);
+  if (plan.stableOwner !== undefined)
+    return `${plan.stableOwner} manages stable, so the rollout must keep \`until: promotion\``;
   const remainingWeights = plan.steps.slice(step + 1).map(({ configuredWeight }) => configuredWeight);
   if (remainingWeights.includes(until.weight)) return null;
   const choices = remainingWeights.map(formatWeight);

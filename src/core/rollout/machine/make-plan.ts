@@ -70,6 +70,7 @@ export interface PlanInputs {
   /** The user's smoke tests, with their ports resolved. */
   readonly smokeTests: readonly PlannedCheck[];
   readonly load?: Plan['load'] | undefined;
+  readonly stableOwner?: Plan['stableOwner'] | undefined;
   readonly serviceProfile?: Plan['serviceProfile'] | undefined;
 }
 
@@ -129,6 +130,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
     ...(inputs.helmOwnsRoute === true && { helmOwnsRoute: true }),
     ...(inputs.directScrape === undefined ? {} : { directScrape: inputs.directScrape }),
     ...(inputs.load === undefined ? {} : { load: inputs.load }),
+    ...(inputs.stableOwner !== undefined && { stableOwner: inputs.stableOwner }),
     ...(inputs.serviceProfile === undefined ? {} : { serviceProfile: inputs.serviceProfile }),
     ...(inputs.smokeTests.length === 0 ? {} : { smokeTests: inputs.smokeTests }),
   };

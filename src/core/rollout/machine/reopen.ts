@@ -59,9 +59,11 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
 
 const withHaltReason = (saved: Rollout): Rollout => {
   const { phase, reason } = saved;
-  const { haltReason: _earlier, ...promotion } = saved.promotion;
-  const hasHalted = phase === 'halted' && promotion.committedAt !== null && reason !== null;
-  return { ...saved, promotion: hasHalted ? { ...promotion, haltReason: reason } : promotion };
+  const { haltReason: earlier, ...promotion } = saved.promotion;
+  if (phase !== 'halted' || promotion.committedAt === null || reason === null) return { ...saved, promotion };
+  // A run that only read stable and halted again must not make a later one forget why stable was rejected.
+  const haltReason = saved.stage.name === 'read-stable' ? (earlier ?? reason) : reason;
+  return { ...saved, promotion: { ...promotion, haltReason } };
 };
 
 /**

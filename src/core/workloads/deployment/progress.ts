@@ -30,6 +30,7 @@ import {
 import { readVersionStatus } from './observe.ts';
 import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
 import { getPreviewPodReadinessProgress } from './preview/pod.ts';
+import { describeUntestedChanges } from './read/untested-changes.ts';
 import { getAutoscalerOverrideProgress } from './scaling.ts';
 
 /** Returns whether the object exists, or null if it was not read. */
@@ -226,8 +227,12 @@ export const getDeploymentStageProgress = (
       return getCanaryScalingProgress(cache, target, stage.replicas, wait);
     case 'replace-canary-pods':
       return getPodReplacementProgress(cache, target, stage, wait);
-    case 'update-stable':
-      return getStableUpdateProgress(cache, target, 'released', wait);
+    case 'update-stable': {
+      const progress = getStableUpdateProgress(cache, target, 'released', wait);
+      if (progress.kind !== 'done') return progress;
+      const untestedChanges = describeUntestedChanges(cache, target);
+      return untestedChanges === null ? progress : { ...progress, untestedChanges };
+    }
     case 'revert-stable':
       return getStableUpdateProgress(cache, target, 'other', wait);
     case 'remove-canary': {

@@ -1,5 +1,6 @@
 // Detects GitOps tools and operators that may revert the rollout's changes.
 
+import { isListedInAllowInput } from '../../../base/findings/allow.ts';
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { FieldPath } from '../../../base/kube/field-managers.ts';
 import { splitJsonPointer } from '../../../base/kube/json-patch.ts';
@@ -134,6 +135,21 @@ const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: Rep
   if (workloadRef === undefined) {
     for (const ref of target.routes) checkOwnersOf(ref, 'it may reset the weights', null);
   }
+};
+
+/** Names the tool or operator for which the release would be rejected, if it did not have `until: promotion`. */
+export const findOwnerThatUpdatesStable = ({
+  cache,
+  spec,
+  target,
+}: Pick<CheckContext, 'cache' | 'spec' | 'target'>): string | undefined => {
+  if (spec.policy.until?.kind !== 'promotion' || isListedInAllowInput('drift', spec.clusterOptions.allow))
+    return undefined;
+  const ref = getDeploymentRef(target, 'stable');
+  const tool = findToolManagingFields(cache, ref, listPromotedFieldPaths(target));
+  if (tool !== null && tool.tool !== 'helm') return describeManagingTool(tool);
+  const owner = cache.get(ref)?.metadata.ownerReferences?.find((reference) => !isGarbageCollectionOnlyOwner(reference));
+  return owner && toSanitizedLine(`${owner.kind} ${owner.name}`);
 };
 
 const checkGitOpsManagesStable = (context: CheckContext, report: ReportFinding): void => {

@@ -15,10 +15,12 @@ export const shouldPauseAtPromotion = ({ plan, control, stage }: Rollout): boole
 
 /**
  * True if updating stable is left to the user: a job ended at `until: promotion`, and no `promote` command has since
- * told the action to update stable.
+ * told the action to update stable. If another tool manages stable, `promote` cannot do that.
  */
 export const isStableDeployedByUser = ({ plan, control }: Rollout): boolean =>
-  plan.policy.until?.kind === 'promotion' && control.isUntilReached && !control.skipsSteps;
+  plan.policy.until?.kind === 'promotion' &&
+  control.isUntilReached &&
+  (!control.skipsSteps || plan.stableOwner !== undefined);
 
 /** Returns the number of canary pods that are needed to serve all traffic. */
 export const getFullCanarySize = ({ plan, observation }: Rollout): number =>

@@ -60,6 +60,15 @@ export const withMissingPodsWarning = (rollout: Rollout): Rollout => {
   return withWarnings(rollout, formatMissingPodsWarning('Stable', progress.missingPods.text));
 };
 
+/** Warns if the user's deploy step has changed more of stable's pods than the analysed image. */
+export const withUntestedChangesWarning = (rollout: Rollout): Rollout => {
+  const progress = findFreshObservation(rollout)?.progress;
+  if (!isStableDeployedByUser(rollout) || progress?.kind !== 'done' || progress.untestedChanges === undefined)
+    return rollout;
+  const warning = `Your deploy step changed more than the image, and the canary did not test that: ${progress.untestedChanges}. To test such changes, use \`apply\` with \`until: verdict\``;
+  return rollout.record.warnings.includes(warning) ? rollout : withWarnings(rollout, warning);
+};
+
 /**
  * The stages of a promotion: the canary is analysed with all traffic, stable is updated, and the traffic returns. From
  * `commit` on there is no automatic rollback. A failure then halts the rollout, and the healthy version keeps serving.
