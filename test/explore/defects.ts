@@ -239,6 +239,12 @@ export const DEFECTS: readonly Defect[] = [
     put: "status: { state: 'pending', description },",
   },
   {
+    name: '`until: verdict` promotes',
+    file: 'src/core/rollout/machine/transitions.ts',
+    find: 'if (!endsAtVerdict(rollout.plan)) return',
+    put: 'if (rollout.plan) return',
+  },
+  {
     name: 'sticky clients are not pinned',
     file: 'src/core/rollout/machine/phases/stage-definition.ts',
     find: 'plan.target.sticky !== undefined &&',

@@ -41,6 +41,7 @@ const describeReleaseShape = ({ route, metrics, weights, intervalMs, ...options 
     ...(options.hasLoad ? ['with load'] : []),
     ...(promoteAt === '100' ? [] : [`promote-at: ${promoteAt}`]),
     ...(until === null ? [] : [`until: ${until}`]),
+    ...(options.endsAtVerdict ? ['until: verdict'] : []),
     ...(options.sticky ? ['sticky'] : []),
     ...(options.holdsFailed ? ['on-failure: hold'] : []),
     ...(approval ? ['the first step needs an approval'] : []),

@@ -319,7 +319,10 @@ export const drawSchedule = (seed: number): Schedule => {
     createRandomStream(seed * 7_919 + 71)() < 0.125 && shape.route !== 'replicas' && ({ holdsFailed: true } as const);
   const canStick = shape.route === 'httproute' && earlyExposure !== 'preview';
   const sticky = canStick && createRandomStream(seed * 6_007 + 3)() < 0.25 && ({ sticky: true } as const);
-  const options = { ...load, ...hold, ...sticky, ...drawWholeReleaseMethod(seed, shape) };
+  const canEndAtVerdict = shape.until === null && shape.onCancel !== 'keep';
+  const verdict =
+    canEndAtVerdict && createRandomStream(seed * 6_007 + 17)() < 0.15 && ({ endsAtVerdict: true } as const);
+  const options = { ...verdict, ...load, ...hold, ...sticky, ...drawWholeReleaseMethod(seed, shape) };
   const finalShape = withRandomSecondService({ ...timedShape, earlyExposure, ...options }, seed);
   return { seed, app, shape: finalShape, latency, confirmsMs, events };
 };

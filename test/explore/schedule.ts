@@ -78,6 +78,8 @@ export interface ReleaseShape {
   readonly intervalMs: number;
   readonly promoteAt: '100' | 'last-step';
   readonly until: 'promotion' | 'first weight' | null;
+  /** `until: verdict`, which unlike the other values needs no `resume`. */
+  readonly endsAtVerdict?: true;
   /** True if the first step needs an approval. */
   readonly approval: boolean;
   readonly onCancel: 'rollback' | 'keep';

@@ -183,6 +183,7 @@ export const buildInputsForShape = (shape: ReleaseShape, metricsUrl: string): Re
   ...(shape.hasLoad && { load: '/api/orders' }),
   'promote-at': shape.promoteAt,
   until: shape.until === 'first weight' ? String(shape.weights[0]) : (shape.until ?? ''),
+  ...(shape.endsAtVerdict && { until: 'verdict' }),
   'on-cancel': shape.onCancel,
   ...(shape.sticky && { sticky: 'true' }),
   ...(shape.holdsFailed && { 'on-failure': 'hold' }),

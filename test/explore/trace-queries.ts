@@ -137,3 +137,6 @@ export const targetsManagedObject = ({ resource }: { readonly resource: string }
   !['leases', 'configmaps', 'events'].includes(resource);
 
 export const formatElapsedSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
+
+export const isRunPromotedOrPassed = (run: RunRecord): boolean =>
+  ['promoted', 'passed'].includes(getRunStatusOutput(run));

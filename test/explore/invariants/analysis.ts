@@ -10,6 +10,7 @@ import {
   getSnapshotImage,
   isClusterReachable,
   isEveryGateResumed,
+  isRunPromotedOrPassed,
   listDisturbances,
   listFiredEvents,
   listObjectSnapshots,
@@ -36,6 +37,7 @@ const badVersionIsNeverPromoted: Invariant = {
   findViolation: (trace) => {
     if (!isFaultDetectable(trace) || schedulesAnyChange(trace.schedule, 'incident')) return null;
     const image = getImageForBehaviour(trace.schedule.app);
+    if (trace.runs.some((run) => run.image === image && getRunStatusOutput(run) === 'passed')) return `${image} passed`;
     const version = listObjectSnapshots(trace, 'Deployment', 'checkout').find(
       ({ object }) => getSnapshotImage(object) === image,
     );
@@ -68,9 +70,7 @@ const goodVersionIsPromoted: Invariant = {
   findViolation: ({ schedule, runs }) => {
     if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || listDisturbances(schedule).length > 0) return null;
     const outcomes = runs.map((run) => `${getRunStatusOutput(run)} (${run.outputs['reason-code']})`);
-    return runs.some((run) => getRunStatusOutput(run) === 'promoted')
-      ? null
-      : `the runs ended as ${outcomes.join(', ')}`;
+    return runs.some(isRunPromotedOrPassed) ? null : `the runs ended as ${outcomes.join(', ')}`;
   },
 };
 
@@ -89,7 +89,7 @@ const goodVersionSurvivesShortFaults: Invariant = {
     );
     if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || acts.length !== 1 || !isShort) return null;
     const [run] = runs;
-    const isDone = runs.some((candidate) => getRunStatusOutput(candidate) === 'promoted');
+    const isDone = runs.some(isRunPromotedOrPassed);
     return isDone || run === undefined ? null : `the run ended as ${getRunStatusOutput(run)}: ${run.outputs['reason']}`;
   },
 };
@@ -102,7 +102,7 @@ const goodVersionSurvivesBusyCluster: Invariant = {
     );
     // An approval is scheduled for a fixed time, which a delayed release misses.
     if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || schedule.shape.approval || !isOnlyBusy) return null;
-    const isRight = runs.some((run) => getRunStatusOutput(run) === 'promoted' || CLUSTER_BLAMED.test(run.everything));
+    const isRight = runs.some((run) => isRunPromotedOrPassed(run) || CLUSTER_BLAMED.test(run.everything));
     return isRight ? null : `the release ended with: ${runs.at(-1)?.outputs['reason']}`;
   },
 };

@@ -90,6 +90,8 @@ const promoteSkipsSteps: Invariant = {
   findViolation: (trace) => {
     const at = findSoleCommandTime(trace, 'promote');
     if (at === null || trace.schedule.app !== 'good') return null;
+    if (trace.schedule.shape.endsAtVerdict)
+      return trace.runs.some((run) => getRunStatusOutput(run) === 'passed') ? null : 'no run passed';
     const image = getSnapshotImage(listObjectSnapshots(trace, 'Deployment', 'checkout').at(-1)?.object ?? null);
     return image === trace.runs[0]?.image ? null : `stable runs ${image}`;
   },

@@ -11,6 +11,7 @@ import {
   getSnapshotImage,
   isClusterReachable,
   listFiredEvents,
+  listObjectSnapshots,
   SHOP_CANARY_NAME,
   targetsManagedObject,
 } from '../trace-queries.ts';
@@ -99,7 +100,19 @@ const rerunStopsAtGate: Invariant = {
   },
 };
 
+const verdictNeverUpdatesStable: Invariant = {
+  description: 'with `until: verdict`, no run or command gives stable a released image',
+  findViolation: (trace) => {
+    if (!trace.schedule.shape.endsAtVerdict) return null;
+    const update = listObjectSnapshots(trace, 'Deployment', 'checkout').find(({ object }) =>
+      trace.runs.some(({ image }) => image !== '' && image === getSnapshotImage(object)),
+    );
+    return update === undefined ? null : `stable was updated to ${getSnapshotImage(update.object)}`;
+  },
+};
+
 export const LIFECYCLE_INVARIANTS: readonly Invariant[] = [
+  verdictNeverUpdatesStable,
   emptyCanaryFailsOver,
   movedTagIsNotPromoted,
   olderRunDoesNotInterfere,

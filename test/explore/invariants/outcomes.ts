@@ -59,7 +59,7 @@ const noRequestIsLost: Invariant = {
   },
 };
 
-const FINAL_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'unchanged', 'rejected'];
+const FINAL_STATUSES: readonly string[] = ['promoted', 'passed', 'rolled-back', 'aborted', 'unchanged', 'rejected'];
 
 const finishedRolloutLeavesNothing: Invariant = {
   description: 'a rollout that reports a final status leaves no objects behind',
@@ -102,6 +102,7 @@ const rejectedRunWritesNothing: Invariant = {
 
 const EXIT_CODE_BY_STATUS: Readonly<Record<string, number>> = {
   promoted: 0,
+  passed: 0,
   unchanged: 0,
   paused: 0,
   accepted: 0,

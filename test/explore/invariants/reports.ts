@@ -31,6 +31,7 @@ const stripMarkdown = (text: string): string => text.replaceAll(/[`*]|&nbsp;|&#8
 
 const COMMIT_STATE_BY_STATUS: Readonly<Record<string, string>> = {
   promoted: 'success',
+  passed: 'success',
   paused: 'pending',
   'rolled-back': 'failure',
   aborted: 'failure',

@@ -67,7 +67,7 @@ const wholeReleaseIsAllOrNothing: Invariant = {
     if (trace.schedule.shape.whole === undefined || listFiredEvents(trace, 'run').length > 0) return null;
     return findFirstViolation([...trace.runs, ...trace.recoveryRuns], (run) => {
       const status = getRunStatusOutput(run);
-      if (run.image === '' || !['promoted', 'rolled-back', 'aborted'].includes(status)) return null;
+      if (run.image === '' || !['promoted', 'passed', 'rolled-back', 'aborted'].includes(status)) return null;
       const versions = [
         getImageTag(getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'worker', run.endedAt))),
         ...(releasesConfig(trace)
@@ -86,7 +86,7 @@ const servicesEndOnOneVersion: Invariant = {
     if (!trace.schedule.shape.hasSecondService || listFiredEvents(trace, 'run').length > 0) return null;
     return findFirstViolation([...trace.runs, ...trace.recoveryRuns], (run) => {
       const status = getRunStatusOutput(run);
-      if (run.image === '' || !['promoted', 'rolled-back', 'aborted'].includes(status)) return null;
+      if (run.image === '' || !['promoted', 'passed', 'rolled-back', 'aborted'].includes(status)) return null;
       const tag = getImageTag(getSnapshotImage(getObjectAtTime(trace, 'Deployment', SECOND_SERVICE, run.endedAt)));
       const isUpdated = tag === toGoodTag(getImageTag(run.image));
       return isUpdated === (status === 'promoted')
