@@ -326,8 +326,8 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
 const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string): InlineText => {
   const hadAllTraffic = rollout.promotion.committedAt !== null || rollout.promotion.hadAllTraffic === true;
   const weight = hadAllTraffic ? ALL_TRAFFIC : (getLatestStepRecord(rollout)?.weight ?? null);
-  if (weight === null || rollout.traffic.firstTrafficAt === null)
-    return inlineText`after ${durationText}, before it had traffic`;
+  if (rollout.traffic.firstTrafficAt === null) return inlineText`after ${durationText}, before it had traffic`;
+  if (weight === null) return inlineText`after ${durationText}, before its first step`;
   const share = isCountingMatchStep(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
   return inlineText`${share} after ${durationText}`;
 };

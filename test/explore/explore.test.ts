@@ -36,6 +36,16 @@ describe('a release with random faults', () => {
     expect(result.violations).toEqual([]);
   });
 
+  test('counts the users that another client sends to the canary before the first step', async () => {
+    const events = [
+      { moment: 'preparing', afterMs: 1_375, action: { kind: 'change', change: 'weights edited' } },
+    ] as const;
+    const result = await runAndCheckSchedule(virtual, { ...drawSchedule(62), events });
+
+    expect(result.ended).toContain('run 1 (run) rolled-back, weight-not-confirmed');
+    expect(result.violations).toEqual([]);
+  });
+
   test('gives a byte-identical trace for a seed, whatever ran before it', async () => {
     const hashSeeds = async (seeds: readonly number[]): Promise<ReadonlyMap<number, string>> => {
       const hashBySeed = new Map<number, string>();

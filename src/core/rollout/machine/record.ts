@@ -138,6 +138,16 @@ const forceImmediatePoll = (rollout: Rollout): Rollout => {
   });
 };
 
+/** Another client may give the canary a weight before the first step does, and its users belong in the report too. */
+const recordForeignFirstTraffic = (rollout: Rollout, { observedTraffic, polledAt }: Observation): Rollout => {
+  if (rollout.traffic.firstTrafficAt !== null || !isSplitByRouter(rollout) || !observedTraffic?.canary) return rollout;
+  const uncountedSince = { canary: rollout.stage.since, stable: rollout.stage.since };
+  const metrics = rollout.analysis.metrics.map((metric) =>
+    metric.streams.length === 0 ? metric : { ...metric, uncountedSince },
+  );
+  return updateRollout(rollout, { traffic: { firstTrafficAt: polledAt }, analysis: { metrics } });
+};
+
 const recordClusterPoll = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   let current: Rollout = updateRollout(recordObservedPods(recordAnalysedDigests(rollout, observation), observation), {
     stage: { ...rollout.stage, wasPolled: true },
@@ -145,6 +155,7 @@ const recordClusterPoll = (rollout: Rollout, observation: Observation, now: Ms):
     analysis: { metrics: recordPodRestarts(rollout.analysis.metrics, observation) },
   });
   current = withMinReplicasForLoad(current, now);
+  current = recordForeignFirstTraffic(current, observation);
   current = clearPollError(current);
   current = repeatWriteIfUndone(current, now);
   return withLingeringPodsWarning(current);
