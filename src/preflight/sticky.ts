@@ -4,6 +4,7 @@ import type { Finding, ReportFinding } from '../base/findings/finding.ts';
 import type { Spec } from '../base/model/spec.ts';
 import { buildStickyCookie } from '../base/model/sticky.ts';
 import type { Target, UnroutedTarget } from '../base/model/target.ts';
+import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 
 export const withStickyCookie = (
@@ -23,7 +24,7 @@ export const withStickyCookie = (
     report('sticky-unsupported', { where: 'sticky', message, advice });
     return target;
   }
-  if (spec.clusterOptions.promoteAt === 'last-step') {
+  if (spec.clusterOptions.promoteAt === 'last-step' && !endsAtVerdict(spec)) {
     const message =
       'With `promote-at: last-step`, stable is updated while it has traffic. Its clients reach both versions until the rolling update ends.';
     const advice = 'Remove `promote-at` to move all clients to the canary first.';

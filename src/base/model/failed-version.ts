@@ -33,6 +33,6 @@ export const hashTestedVersion = (members: readonly { readonly plan: Plan }[]): 
 /** Returns null unless the rollout has `until: verdict`, and repeating it would only expose users again. */
 export const findFailedVersionHash = (rollout: Rollout): string | null => {
   const { plan, reason } = rollout;
-  if (!endsAtVerdict(plan) || reason === null || reason.isClusterFault) return null;
+  if (!endsAtVerdict(plan) || reason === null || reason.isClusterFault || reason.isImageMissing) return null;
   return FINAL_REASON_CODES.includes(reason.code) ? hashTestedVersion(listMembers(rollout)) : null;
 };

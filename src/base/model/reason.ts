@@ -98,6 +98,8 @@ export const reasonSchema = z.object({
   areVersionsMixed: flagSchema,
   /** True if the cluster kept the pods from running, so that the failure says nothing about the version. */
   isClusterFault: flagSchema,
+  /** True if the canary's image could not be pulled, so that the version never ran. */
+  isImageMissing: flagSchema,
   /**
    * With the code `superseded`, true if the newer release requests the version that stable already runs. It is only set
    * if the user's own deploy step updates stable.

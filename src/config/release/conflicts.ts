@@ -2,6 +2,7 @@
 
 import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
 import type { ProvidersSpec } from '../../base/model/providers-spec.ts';
+import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { ALL_TRAFFIC } from '../../base/util/units.ts';
 import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../metrics/measurement-timing.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
@@ -160,7 +161,7 @@ const rejectAllTrafficWithPromoteAtLastStep = (
       locateInput(reader, 'until'),
       `\`until: promotion\` pauses with all traffic on the canary, which never happens with \`promote-at: last-step\`. Use one of the weights ${formatBacktickList(weights.map(formatWeightInput))}, or remove \`promote-at\``,
     );
-  if (weights.at(-1) === ALL_TRAFFIC)
+  if (weights.at(-1) === ALL_TRAFFIC && !endsAtVerdict({ policy }))
     reader.report(
       locateInput(reader, 'promote-at'),
       '`promote-at: last-step` updates stable while it serves traffic, but the last weight is 100%. End below 100, or remove `promote-at`',

@@ -153,7 +153,8 @@ const tryRecoverOpenRollout = async (
   input.onLocked({ namespace: target.namespace, deployment: getStateOwner(target) });
   // The outcome of an earlier release that only makes way for this one is not this job's outcome.
   const onRolloutEnded = (result: JobResult): void => {
-    if (shouldRunEndAfterTakeover(input, takeover.rollout, result)) input.onRolloutEnded?.(result);
+    if (shouldRunEndAfterTakeover(input, takeover.rollout, result))
+      input.onRolloutEnded?.(toOwnResult(input, result, subject));
   };
   const reconcileResult = await runRolloutToEnd(
     { ...input, onRolloutEnded },
@@ -162,9 +163,19 @@ const tryRecoverOpenRollout = async (
     takeover.commandEvents,
   );
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
-    return { kind: 'ended', result: reconcileResult };
+    return { kind: 'ended', result: toOwnResult(input, reconcileResult, subject) };
   logImpactOfRecoveredRollout(input, reconcileResult);
   return { kind: 'free', warning: buildOlderRunWarning(input, takeover.rollout.plan.run) };
+};
+
+/** With `until: verdict`, a green step starts a deploy, so it must not be green for another release's outcome. */
+const toOwnResult = ({ spec, cancelSignal }: RecoveryInput, result: JobResult, subject: ReleaseSubject): JobResult => {
+  const { outcome } = result;
+  if (!endsAtVerdict(spec) || outcome.kind !== 'finished') return result;
+  const { phase } = outcome.rollout;
+  if (phase !== 'promoted' && phase !== 'left') return result;
+  const text = `An earlier rollout ${phase === 'left' ? 'is paused' : 'was promoted'}, and this version was not tested. Run the job again`;
+  return toJobResult(toRejectedOutcome(cancelSignal.aborted ? 'cancelled' : 'lock-held', text, subject));
 };
 
 /** Logs what a recovered rollout cost its users, for a job whose own report is about something else. */

@@ -17,8 +17,6 @@ import type { CanaryPlans, ReleasePreflight } from './whole-release-preflight.ts
  */
 const FAILED_VERSION_BLOCK_MS: Ms = 60 * 60_000;
 
-const FIRST_RELEASE_TEXT = 'There is no stable Deployment to compare a canary with';
-
 const buildOutcomeWithoutCanary = (
   input: ReleaseInput,
   subject: ReleaseSubject,
@@ -70,16 +68,17 @@ export const findVerdictWithoutCanary = async (
   preflight: ReleasePreflight,
   subject: ReleaseSubject,
 ): Promise<RunOutcome | null> => {
+  const firstReleaseText = `Deployment ${subject.namespace}/${subject.deployment} does not exist, so this is taken for its first release`;
   switch (preflight.kind) {
     case 'unchanged':
       return null;
     case 'ready':
       return rejectRecentlyFailedVersion(input, preflight, subject);
     case 'first':
-      return buildOutcomeWithoutCanary(input, subject, FIRST_RELEASE_TEXT, preflight.findings);
+      return buildOutcomeWithoutCanary(input, subject, firstReleaseText, preflight.findings);
     case 'direct': {
       const { plan, warnings } = preflight.planned;
-      const text = plan.isFirst ? FIRST_RELEASE_TEXT : "Stable's pods do not change";
+      const text = plan.isFirst ? firstReleaseText : "Stable's pods do not change";
       const changes = plan.changes.map((change) => ({ ...change, when: 'after' as const }));
       const { via, digest } = plan;
       const wholeRelease = {
@@ -101,7 +100,7 @@ export const findVerdictWithoutCanary = async (
         return null;
       // A misspelt name looks like a first release, so the finding stays as a warning.
       const warnings = errors.map((finding): Finding => ({ ...finding, severity: 'warning' }));
-      return buildOutcomeWithoutCanary(input, subject, FIRST_RELEASE_TEXT, warnings);
+      return buildOutcomeWithoutCanary(input, subject, firstReleaseText, warnings);
     }
   }
 };

@@ -109,6 +109,44 @@ describe('`until: verdict` on a Deployment that Argo CD manages', () => {
   );
 });
 
+test(
+  'a late, older run is rejected, so that its deploy step does not run',
+  inShop(UNDER_ARGO_CD, async (shop) => {
+    expectStatus(
+      await shop.release({ until: 'verdict', image: NEXT_IMAGE }, buildNumberedRun(8)),
+      'passed',
+      'canary-passed',
+      0,
+    );
+
+    expectStatus(await shop.release({ until: 'verdict' }, buildNumberedRun(7)), 'rejected', 'superseded', 1);
+  }),
+);
+
+test(
+  'a Deployment with `Recreate` gets a second version only with `allow`',
+  inShop(UNDER_ARGO_CD, async (shop) => {
+    const stable = shop.object('Deployment', 'checkout');
+    shop.cluster.apply([{ ...stable, spec: { ...(stable.spec as object), strategy: { type: 'Recreate' } } }]);
+
+    expectStatus(await shop.release({ until: 'verdict' }), 'rejected', 'unsafe-strategy', 1);
+    expectStatus(await shop.release({ until: 'verdict', allow: 'Recreate' }), 'passed', 'canary-passed', 0);
+  }),
+);
+
+test(
+  "a step that is cancelled while it finishes another release's promotion is not green",
+  inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
+    const earlier = startShopRelease(shop, { drain: '5s' });
+    await earlier.waitForLogLine(DRAINING);
+    await earlier.die();
+    const run = startShopRelease(shop, { until: 'verdict', image: NEXT_IMAGE }, LONG_TIMEOUT);
+    await run.waitForLogLine(DRAINING);
+
+    expectStatus(await run.cancel(), 'rejected', 'cancelled', 1);
+  }),
+);
+
 describe('an open rollout of the same image', () => {
   test(
     'is not promoted by a run or a `resume` with `until: verdict`',
@@ -163,6 +201,16 @@ test.for([
 describe('a hook that is repeated after its canary failed', () => {
   const IN_POD = { ...LONG_TIMEOUT, env: { KUBERNETES_SERVICE_HOST: '127.0.0.1', CI: '' } };
   const BAD_RELEASE = { ...VERDICT, image: BAD_IMAGE };
+
+  test(
+    'gets another canary if its image had not been pushed',
+    inShop({ rps: 1 }, async (shop) => {
+      const inputs = { until: 'verdict', image: 'registry.example/checkout:missing', 'ready-timeout': '10s' };
+      await shop.release(inputs, IN_POD);
+
+      expectStatus(await shop.release(inputs, IN_POD), 'rolled-back', 'canary-not-ready', 1);
+    }),
+  );
 
   test(
     'is refused until the version is allowed or fixed',

@@ -13,7 +13,7 @@ const buildSecret = (name: string, metadata = {}): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { name, namespace: 'shop', ...metadata },
-  stringData: { KEY: 'a-key-of-the-new-version' },
+  data: { KEY: btoa('a-key-of-the-new-version') },
 });
 
 describe.each(TEAM_TOOLS)('`until: verdict` with `%s` and three services', (tool) => {
@@ -82,4 +82,36 @@ test('a new Secret of a rendered chart stays for Helm to adopt, unless it is a t
     expect(mail?.annotations).toEqual(HELM_RELEASE);
     expect(mail?.labels).toEqual({ 'app.kubernetes.io/managed-by': 'Helm' });
     expect(cache?.annotations).toEqual({ ...HELM_RELEASE, 'meta.helm.sh/release-name': 'redis' });
+  }));
+
+test.for([
+  ['is corrected before the next canary', {}, 'corrected'],
+  ['is not overwritten once Helm has adopted it', HELM_RELEASE, 'wrong'],
+] as const)('a new Secret of a failed release %s', ([, annotations, expected]) =>
+  inTeam({ tool: 'apply', installed: buildGroupRelease('1'), inputs: { deployment: 'web' } }, async (team) => {
+    const withKey = (key: string) => ({ ...buildSecret('database'), data: { KEY: btoa(key) } });
+    const readSecret = () => team.cluster.get('v1', 'Secret', 'shop', 'database') as KubeObject;
+    const failed = await team.deploy([...buildGroupRelease('2', { web: 'missing' }), withKey('wrong')], {
+      ...VERDICT,
+      'ready-timeout': '5s',
+    });
+    expect(failed.outputs['status']).toBe('rolled-back');
+    editObject(team, readSecret(), ({ metadata }) => Object.assign(metadata.annotations ?? {}, annotations));
+
+    expectStatus(
+      await team.deploy([...buildGroupRelease('3'), withKey('corrected')], VERDICT),
+      'passed',
+      'canary-passed',
+      0,
+    );
+    expect(readSecret()['data']).toEqual({ KEY: btoa(expected) });
+  }),
+);
+
+test('a change that the tool must make by replacing a worker does not block the canary', () =>
+  inTeam({ tool: 'apply', installed: buildGroupRelease('1'), inputs: { deployment: 'web' } }, async (team) => {
+    const objects = JSON.parse(JSON.stringify(buildGroupRelease('2')).replaceAll('"app":"worker"', '"app":"jobs"'));
+
+    expectStatus(await team.deploy(objects), 'rejected', 'refused-by-cluster', 1);
+    expectStatus(await team.deploy(objects, VERDICT), 'passed', 'canary-passed', 0);
   }));

@@ -81,5 +81,7 @@ export const withClusterBlame = (rollout: Rollout, reason: Reason, now: Ms): Rea
   const { stage, observation } = rollout;
   const awaitsPods = hasStageFlag(stage, 'reportsCanaryStartErrors') || hasStageFlag(stage, 'setsStepWeight');
   const isBlocked = reason.code === 'canary-not-ready' && reason.cause === undefined && awaitsPods;
-  return isBlocked && observation?.canary?.isBlockedByCluster ? { ...reason, isClusterFault: true } : reason;
+  if (!isBlocked) return reason;
+  if (observation?.canary?.isBlockedByCluster) return { ...reason, isClusterFault: true };
+  return observation?.canary?.startFailure?.includes('ImagePull') ? { ...reason, isImageMissing: true } : reason;
 };

@@ -44,15 +44,19 @@ const buildLastReleaseRecord = (
 ): LastRelease | null => {
   const { run, target } = rollout.plan;
   const previous = parseLastReleaseAnnotation(stable);
+  const profile = { ...previous.profile, ...rollout.analysis.serviceProfile };
+  const profileField = Object.keys(profile).length > 0 && { profile };
+  // The deploy step of a late, older run would replace the version that this one has passed.
+  if (rollout.phase === 'passing')
+    return { ...previous, ...profileField, ...(run.order !== undefined && { releasedBy: pickRunAttempt(run) }) };
   if (!rollout.promotion.isUndoing) {
-    const profile = { ...previous.profile, ...rollout.analysis.serviceProfile };
     const isTemplateOnly = target.wholeRelease === undefined && belongsToWholeRelease(stable);
     // A re-run of a rollback that is incomplete must complete it.
     const isRollback = isRollbackRelease(target) && rollout.wholeRelease?.failure === undefined;
     return {
       ...(isRollback ? buildLastRollbackFields(previous, run) : pickRunAttempt(run)),
       ...(isTemplateOnly && { templateOnlyAt: Math.round(clock.now()) }),
-      ...(Object.keys(profile).length > 0 && { profile }),
+      ...profileField,
     };
   }
   // If `command: rollback` is undone, its ReplicaSet stays available to later rollbacks, because that version has
@@ -72,8 +76,8 @@ const buildLastReleaseOperations = (stable: KubeObject, record: LastRelease): re
 };
 
 /**
- * Adds the `last-release` annotation to the patch that ends this run's ownership of stable after a promotion. That
- * patch tests the ownership, so a run that lost its lock cannot write the annotation.
+ * Adds the `last-release` annotation to the patch that ends this run's ownership of stable after a promotion or a
+ * pass. That patch tests the ownership, so a run that lost its lock cannot write the annotation.
  */
 export const withLastReleaseAnnotation = (
   context: ReconcileContext,
@@ -84,7 +88,8 @@ export const withLastReleaseAnnotation = (
   const { namespace, deployment } = rollout.plan.target;
   const ref = context.workload.getStableRef(namespace, deployment);
   const stable = cache.get(ref);
-  if (rollout.phase !== 'promoting' || stable === null || toCacheKey(request.ref) !== toCacheKey(ref)) return request;
+  const isAccepted = rollout.phase === 'promoting' || rollout.phase === 'passing';
+  if (!isAccepted || stable === null || toCacheKey(request.ref) !== toCacheKey(ref)) return request;
   const record = buildLastReleaseRecord(context, rollout, cache, stable);
   if (record === null || !Array.isArray(request.body)) return request;
   return { ...request, body: [...request.body, ...buildLastReleaseOperations(stable, record)] };

@@ -6,6 +6,7 @@ import { parseResourceQuantity } from '../../../base/kube/quantity.ts';
 import { type ListRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
 import { formatResourceAmount } from '../../../base/util/format.ts';
 import {
@@ -79,7 +80,7 @@ const hasQuotaScopes = (quota: KubeObject): boolean => {
 };
 
 const checkResourceQuota = (
-  { target }: CheckContext,
+  { spec, target }: CheckContext,
   report: ReportFinding,
   quota: KubeObject,
   demand: PeakDemand,
@@ -88,8 +89,9 @@ const checkResourceQuota = (
   if (shortages.length === 0) return;
   const where = `ResourceQuota ${target.namespace}/${toSanitizedLine(quota.metadata.name)}`;
   const message = `${where} is too small for the rollout, which runs up to ${demand.podCount} pods at a time (${shortages.slice(0, 10).join('; ')})`;
-  const advice =
-    'Raise the quota, run fewer stable pods, or use `promote-at: last-step`, which avoids a second full set of pods.';
+  const advice = endsAtVerdict(spec)
+    ? 'Raise the quota, or end at a lower weight.'
+    : 'Raise the quota, run fewer stable pods, or use `promote-at: last-step`, which avoids a second full set of pods.';
   if (hasQuotaScopes(quota)) {
     const scopedMessage = `${message}. The quota has scopes, which may or may not apply to these pods.`;
     report('quota-exceeded', { where, message: scopedMessage, advice, severity: 'warning' });

@@ -106,11 +106,10 @@ export const strategyCheck = defineRule({
   check: (context, report) => {
     const stable = findVersionDeployment(context.cache, context.target, 'stable');
     if (stable === null) return;
-    const updatesStable = !endsAtVerdict(context.spec);
-    if (updatesStable) checkUpdateAvailability(context, report, stable);
+    checkUpdateAvailability(context, report, stable);
     checkMinReadySeconds(context, report, stable);
     checkProgressDeadline(context, report, stable);
-    if (updatesStable) checkRevisionHistoryLimit(context, report, stable);
+    if (!endsAtVerdict(context.spec)) checkRevisionHistoryLimit(context, report, stable);
     checkTargetGroupReadinessGates(context, report, stable);
   },
 });

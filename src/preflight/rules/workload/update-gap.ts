@@ -19,6 +19,7 @@ import {
   findWhyStableServesDuringUpdate,
   type StableTrafficCause,
 } from '../../../base/model/serving.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
@@ -167,6 +168,13 @@ export const checkUpdateAvailability = (context: CheckContext, report: ReportFin
   const gap = findUpdateStrategyDowntimeRisk(update);
   if (gap === null) return;
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
+  // With `until: verdict`, any downtime comes from the team's own update, but the second version comes from the canary.
+  if (endsAtVerdict(spec)) {
+    const message = `${where} stops its old pods before it starts new ones, so its versions may be unable to run together. The canary would run beside stable.`;
+    if (resolveUpdateLimits(update).surge === 0)
+      report(gap.rule, { where, message, advice: `${gap.fix}.`, allow: gap.allowEntry });
+    return;
+  }
   const fix = formatStrategyFixAdvice(context, stable, gap);
   if (plan === null) {
     // If pre-flight could not build a rollout plan, it is unknown whether the canary would serve during stable's

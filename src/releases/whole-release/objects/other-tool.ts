@@ -2,7 +2,8 @@
 
 import { getObjectAnnotation, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
 import { isJobOrPod } from '../../../base/kube/workloads.ts';
-import { withoutDroppedPodSettings } from './managed-fields.ts';
+import { readCreatingRolloutId, simulateKubectlApply } from './apply.ts';
+import { KUBECTL_APPLY_MANAGER, withoutDroppedPodSettings } from './managed-fields.ts';
 import { threeWayMerge } from './merge.ts';
 import { withStringDataEncoded } from './secret-data.ts';
 
@@ -11,12 +12,25 @@ const DEPLOY_TOOL_MANAGERS =
   /^(helm|helm-controller|kustomize-controller|argocd-controller|kubectl|terraform-provider-helm.*)$/;
 
 /**
+ * True for a new object of a failed release that no tool has adopted since. kubectl removes the action's annotation when
+ * it adopts one. Helm adds an annotation of its own, and the other tools add their field manager.
+ */
+export const isLeftByFailedCanary = (live: KubeObject): boolean =>
+  readCreatingRolloutId(live) !== undefined &&
+  getObjectAnnotation(live, 'meta.helm.sh/release-name') === undefined &&
+  !live.metadata.managedFields?.some(
+    ({ manager = '', operation }) =>
+      manager !== KUBECTL_APPLY_MANAGER && (operation === 'Apply' || DEPLOY_TOOL_MANAGERS.test(manager)),
+  );
+
+/**
  * Returns the object as the team's tool will leave it. Most tools write no last-applied annotation, so `kubectl apply`
  * would keep a variable or a key that the release removes, and the canary would not test its absence.
  */
 export const simulateDeployByOtherTool = (desired: KubeObject, live: KubeObject): KubeObject => {
   // These tools can replace a Job, while the API server would refuse a patch of it.
   if (isJobOrPod(live)) return live;
+  if (isLeftByFailedCanary(live)) return simulateKubectlApply(desired, live);
   const lastApplied = readLastAppliedConfig(live);
   // The tool adds its own labels and annotations, so their absence from the files is no change.
   const original = lastApplied === null ? {} : { ...withStringDataEncoded(lastApplied), metadata: {} };

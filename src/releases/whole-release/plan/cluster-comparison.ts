@@ -6,6 +6,7 @@ import { DEPLOYMENT, type KubeObject, type Permission } from '../../../base/kube
 import { mergePermissions } from '../../../base/kube/rbac.ts';
 import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
+import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { checkRbacPermissions } from '../../../preflight/rbac.ts';
@@ -26,6 +27,7 @@ import {
 } from './compare.ts';
 import { planMigrations } from './jobs.ts';
 import { checkObjectNamespaces } from './namespaces.ts';
+import { mayAffectCanary } from './order.ts';
 import { listPermissionsForPlannedChanges } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { findPermissiveNewPolicies } from './prerequisites.ts';
@@ -127,14 +129,19 @@ export const compareReleaseObjectsWithCluster = async (
   const { migrations, dryRuns } = planMigrations(planning, desiredRelease, resolveObjectRef);
   const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs, readResult.items, report);
 
+  const isLeftToOtherTool = (item: PlannedObject): boolean =>
+    endsAtVerdict(planning.spec) &&
+    !dryRuns.includes(item) &&
+    !mayAffectCanary(item, listNamedDeployments(planning.spec));
+  const deletesObjects = desiredRelease.undoneDigest === undefined && !endsAtVerdict(planning.spec);
   const permissionsForUnreadable = readResult.problems
     .filter(({ answer }) => answer.kind === 'forbidden')
     .map(({ ref }) => buildObjectPermission(ref, ['get', 'create', 'patch']));
   const neededPermissions = [
     ...listPermissionsForPlannedChanges(planning, desiredRelease, {
-      items: readResult.items,
+      items: readResult.items.map((item) => (isLeftToOtherTool(item) ? { ...item, request: null } : item)),
       // A rollback that may not delete the new objects still restores the others, and then reports them.
-      deleted: deletions.ok && desiredRelease.undoneDigest === undefined ? deletions.value.deleted : [],
+      deleted: deletions.ok && deletesObjects ? deletions.value.deleted : [],
       migrations,
       refs,
     }),
@@ -171,7 +178,11 @@ export const compareReleaseObjectsWithCluster = async (
       ({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind),
     );
   const isLenient = desiredRelease.via === 'helm' && desiredRelease.renderedRelease?.isServerSide !== true;
-  const dryRun = await dryRunPlannedObjects(planning, [...items, ...dryRuns], { isLenient, mayBeMissing });
+  const dryRun = await dryRunPlannedObjects(planning, [...items, ...dryRuns], {
+    isLenient,
+    mayBeMissing,
+    canSkipDryRun: isLeftToOtherTool,
+  });
   if (dryRun.findings.length > 0) return problem(dryRun.findings);
   const conflicts = await checkServerSideApplyConflicts(planning, desiredRelease, readResult.items);
   if (conflicts.length > 0) return problem(conflicts);

@@ -153,6 +153,13 @@ export const readLiveObjectsAndDiff = async (
   return { items, problems };
 };
 
+interface DryRunOptions {
+  readonly isLenient: boolean;
+  readonly mayBeMissing: boolean;
+  /** True for an object that another tool writes, with its own permissions, and replaces if it must. */
+  readonly canSkipDryRun?: (item: PlannedObject) => boolean;
+}
+
 /**
  * Dry-runs each write, so that defaults and equivalent spellings, such as `0.5` for `500m`, do not count as changes.
  * `mayBeMissing` tolerates a 404, for a release that creates its own namespace or CRD.
@@ -160,7 +167,7 @@ export const readLiveObjectsAndDiff = async (
 export const dryRunPlannedObjects = async (
   planning: PlanningContext,
   items: readonly PlannedObject[],
-  { isLenient, mayBeMissing }: { readonly isLenient: boolean; readonly mayBeMissing: boolean },
+  { isLenient, mayBeMissing, canSkipDryRun }: DryRunOptions,
 ): Promise<{ readonly items: readonly PlannedObject[]; readonly findings: readonly Finding[] }> => {
   const { wholeRelease, signal } = planning;
   const changedKinds = listKindsDefinedByCrds(
@@ -180,6 +187,7 @@ export const dryRunPlannedObjects = async (
     if (result.kind === 'missing' && item.ref.kind.endsWith('RoleBinding')) return { item };
     // The API server validates and admits a migration Job before it finds the earlier Job of that name.
     if (result.kind === 'conflict' && item.live === null && isJobKind(item.ref)) return { item };
+    if ((result.kind === 'forbidden' || result.kind === 'invalid') && canSkipDryRun?.(item)) return { item };
     if (result.kind !== 'ok') return { item, refused: toObjectFinding(planning, item.ref, result) };
     const isSame =
       item.live !== null &&

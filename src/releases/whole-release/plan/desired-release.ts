@@ -6,7 +6,7 @@ import { getObjectAnnotation, type KubeObject, readLastAppliedConfig } from '../
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { CREATED_BY_ANNOTATION, simulateKubectlApply } from '../objects/apply.ts';
-import { isHookForLaterEvent, simulateDeployByOtherTool } from '../objects/other-tool.ts';
+import { isHookForLaterEvent, isLeftByFailedCanary, simulateDeployByOtherTool } from '../objects/other-tool.ts';
 import { readRecordToUndo } from '../objects/record.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { buildRollbackFromRecord } from './apply-rollback.ts';
@@ -48,7 +48,13 @@ export const loadDesiredRelease = async (
   if (!spec.wholeRelease?.applyPaths.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
   if (endsAtVerdict(spec)) {
     const objects = source.value.objects.filter((object) => !isHookForLaterEvent(object));
-    return ok({ ...source.value, objects, via: 'apply', merge: simulateDeployByOtherTool });
+    return ok({
+      ...source.value,
+      objects,
+      via: 'apply',
+      merge: simulateDeployByOtherTool,
+      isLeftOver: isLeftByFailedCanary,
+    });
   }
   return ok({ ...source.value, via: 'apply', merge: simulateKubectlApply, isLeftOver: isFromUnpromotedRelease });
 };

@@ -63,6 +63,13 @@ const getApplyOrderRank = ({ ref }: Pick<ObjectChange, 'ref'>): number => {
   return ['apps', 'batch'].includes(getApiGroup(ref)) ? 101 : 100;
 };
 
+/** True if a canary may read the object, or need it to be created first. */
+export const mayAffectCanary = ({ ref, live }: PlannedObject, deployments: readonly string[]): boolean => {
+  if (live === null)
+    return isRollingWorkloadKind(ref) || [...PREREQUISITE_KINDS, 'Service', 'NetworkPolicy'].includes(ref.kind);
+  return ref.kind === 'Deployment' ? deployments.includes(ref.name) : ['ConfigMap', 'Secret'].includes(ref.kind);
+};
+
 const workloadRunsAppImage = ({ stablesAfterRelease }: OrderingInput, workload: KubeObject): boolean =>
   matchImagesByRepository(workload, stablesAfterRelease.map(getAppImage)).length > 0;
 

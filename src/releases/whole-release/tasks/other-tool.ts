@@ -43,10 +43,9 @@ const leaveObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
 };
 
 export const listLeaveToOtherToolTasks = (context: TaskContext): readonly Task[] => {
-  const { isDeployedByOtherTool, helm, changes } = context.plan;
-  // With `helm`, the release's history tells the leftovers of a failed canary from the objects that Helm has adopted.
-  if (!isDeployedByOtherTool || (helm !== undefined && !context.hasPassed)) return [];
-  return changes
+  // After a failure, the objects keep the annotations, so that the next canary gets their corrected versions.
+  if (!context.hasPassed) return [];
+  return context.plan.changes
     .filter(({ when }) => when === 'before')
     .map(({ ref }) => ({
       key: buildTaskKey('leave', ref),
