@@ -185,7 +185,7 @@ inputs:
     description: How long a step waits for approval before rolling back.
     required: false
   until:
-    description: With `verdict`, the step only tests the canary and ends as `passed`, so that your own tool can deploy. With a weight or `promotion`, it ends as `paused` for a later job to `resume`.
+    description: "Where the job ends: at the `verdict`, so that your own tool deploys, or paused at a weight or `promotion`."
     required: false
   hold:
     description: How long a rollout may stay paused before it is rolled back, and how long a failed canary is kept.

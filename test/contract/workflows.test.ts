@@ -195,9 +195,11 @@ describe('example workflows', () => {
     const steps = [...repositoryWorkflows, ...documentedExamples].flatMap((example) => {
       const uses = listWorkflowUses(example);
       const holdsWorkflowGroup = 'concurrency' in asYamlMap(example.document) && uses.some(isReleaseStep);
-      return uses.map((use) =>
-        holdsWorkflowGroup && isControlStep(use) ? { ...use, groups: use.groups.slice(1) } : use,
-      );
+      // The steps of one job share their list of groups, and a later step of the release's job waits for none of them.
+      const releaseJobGroups = uses.filter(isReleaseStep).map(({ groups }) => groups);
+      return uses
+        .filter((use) => !(isControlStep(use) && releaseJobGroups.includes(use.groups)))
+        .map((use) => (holdsWorkflowGroup && isControlStep(use) ? { ...use, groups: use.groups.slice(1) } : use));
     });
 
     expect(listQueuedControlSteps(steps)).toEqual([]);

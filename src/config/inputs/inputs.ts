@@ -523,8 +523,9 @@ const INPUT_TABLE = [
         type: 'string',
         example: '20',
         description:
-          'With `verdict`, the step only tests the canary and ends as `passed`, so that your own tool can deploy. With a weight or `promotion`, it ends as `paused` for a later job to `resume`.',
-        details: '`resume` ignores this key in the config file.',
+          'Where the job ends: at the `verdict`, so that your own tool deploys, or paused at a weight or `promotion`.',
+        details:
+          'With `verdict`, the status is `passed` and stable is not updated. A later job continues a `paused` rollout. `resume` ignores this key in the config file.',
       }),
       defineInput({
         name: 'hold',

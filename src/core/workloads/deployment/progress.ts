@@ -18,6 +18,7 @@ import { assertNever, type VersionRole } from '../../../base/util/units.ts';
 import { createPending, PROGRESS_DONE } from '../base/requests.ts';
 import { type ReplacePodsStage, runsControl } from './canary/control.ts';
 import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
+import { describeUntestedChanges } from './canary/untested-changes.ts';
 import {
   findCurrentReplicaSet,
   findVersionDeployment,
@@ -30,7 +31,6 @@ import {
 import { readVersionStatus } from './observe.ts';
 import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
 import { getPreviewPodReadinessProgress } from './preview/pod.ts';
-import { describeUntestedChanges } from './read/untested-changes.ts';
 import { getAutoscalerOverrideProgress } from './scaling.ts';
 
 /** Returns whether the object exists, or null if it was not read. */

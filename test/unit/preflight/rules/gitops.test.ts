@@ -54,7 +54,7 @@ describe('a stable Deployment that a GitOps tool manages', () => {
     ]);
     expect(findings[0]).toMatchObject(buildRuleMatcher('gitops-owns-stable', 'image', text));
     expect(downgradeAllowedErrors(findings, [])[0]?.advice).toEqual(
-      stringWithWordsInOrder('`until: promotion`', '`allow: drift`'),
+      stringWithWordsInOrder('`until: verdict`', '`allow: drift`'),
     );
     expect(downgradeAllowedErrors(findings, ['drift'])[0]?.severity).toBe('warning');
   });
@@ -70,10 +70,12 @@ describe('a stable Deployment that a GitOps tool manages', () => {
     ).toHaveLength(1);
   });
 
-  test('does not suggest `until` if the plan promotes at the last step', () => {
-    const [finding] = checkStableOwner(ARGO_DEPLOYMENT_METADATA, { plan: { promoteAt: 'last-step' } });
+  test('accepts a GitOps-managed stable with `until: verdict`, also with `promote-at: last-step`', () => {
+    const policy = { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'verdict' } as const };
 
-    expect(finding?.advice).not.toContain('until');
+    expect(checkStableOwner(ARGO_DEPLOYMENT_METADATA, { spec: { policy }, plan: { promoteAt: 'last-step' } })).toEqual(
+      [],
+    );
   });
 
   test('warns about a Helm-managed stable, without naming the new tag that may be rolled back', () => {

@@ -4,7 +4,7 @@ import type { ObjectCache } from '../../../../base/kube/objects.ts';
 import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
-import { findVersionDeployment } from './../canary/version-objects.ts';
+import { findVersionDeployment } from './version-objects.ts';
 
 /** The canary has its own form of these fields, because they select pods by their labels. */
 const SPREAD_FIELDS = ['affinity', 'topologySpreadConstraints'];
