@@ -35,11 +35,11 @@ export const readExample = (name: string): Example => {
 };
 
 /**
- * Reads every example folder except the dashboards. A folder that lacks the usual files fails instead of being skipped.
+ * Reads every example folder that is for a workflow. One that lacks the usual files fails instead of being skipped.
  */
 export const readAllExamples = (): readonly Example[] =>
   [...new Set(globSync('*/*', { cwd: EXAMPLES_ROOT }).map(dirname))]
-    .filter((name) => name !== 'dashboards')
+    .filter((name) => name !== 'dashboards' && name !== 'in-cluster')
     .sort()
     .map(readExample);
 
