@@ -1,6 +1,6 @@
 # The CLI as a container image, for a hook Job, the sweep's CronJob and the watchdog. It only copies files, so one
 # machine builds it for every architecture. test/e2e/real-node/dockerfile.ts reads this file too.
-FROM registry.k8s.io/kubectl:v1.34.1 AS kubectl
+FROM registry.k8s.io/kubectl:v1.34.3 AS kubectl
 
 # Alpine has the `sh` and `sleep` that the watchdog needs.
 FROM node:24-alpine

@@ -21,3 +21,13 @@ updates:
     commit-message:
       prefix: ci
       include: scope
+  - package-ecosystem: docker
+    directory: /
+    schedule:
+      interval: weekly
+    # The image's Node.js follows `engines` in package.json.
+    ignore:
+      - dependency-name: node
+    commit-message:
+      prefix: build
+      include: scope

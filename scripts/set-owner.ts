@@ -6,6 +6,8 @@ import { join } from 'node:path';
 const REPOSITORY = 'canary-rollout';
 /** The placeholder is built from parts, so that this script does not rewrite itself. */
 export const OWNER_PLACEHOLDER = `OWNER/${REPOSITORY}`;
+/** Unlike a repository's name, an image's must be in lower case. */
+const IMAGE_PLACEHOLDER = `ghcr.io/${OWNER_PLACEHOLDER}`;
 /** A Markdown line that ends with this comment only explains the placeholder, and is removed with it. */
 const PLACEHOLDER_NOTE = /^.*<!-- placeholder -->\r?\n(?:\r?\n)?/gm;
 /** Skips dist/, which is rebuilt instead, and test/released/, which holds the state that past releases saved. */
@@ -31,10 +33,9 @@ export const replaceOwnerPlaceholder = (root: string, owner: string): SetOwnerRe
     // latin1 maps each byte to one character, so that all other bytes stay as they are.
     const before = readFileSync(join(root, file), 'latin1');
     const isPage = file.endsWith('.md');
-    const after = (isPage ? before.replace(PLACEHOLDER_NOTE, '') : before).replaceAll(
-      OWNER_PLACEHOLDER,
-      `${owner}/${REPOSITORY}`,
-    );
+    const after = (isPage ? before.replace(PLACEHOLDER_NOTE, '') : before)
+      .replaceAll(IMAGE_PLACEHOLDER, `ghcr.io/${owner.toLowerCase()}/${REPOSITORY}`)
+      .replaceAll(OWNER_PLACEHOLDER, `${owner}/${REPOSITORY}`);
     if (isPage && after.includes('`OWNER`')) toReview.push(file);
     if (after === before) continue;
     writeFileSync(join(root, file), after, 'latin1');

@@ -41,6 +41,15 @@ describe('npm run set-owner', () => {
       expect(replaceOwnerPlaceholder(root, 'my-org').changed).toEqual([]);
     }));
 
+  test("set-owner writes the owner in lower case in the image's name only", () =>
+    withTempRepository((root, read) => {
+      writeFileSync(join(root, 'README.md'), `ghcr.io/${OWNER_PLACEHOLDER}:v1 ${OWNER_PLACEHOLDER}@v1`);
+
+      replaceOwnerPlaceholder(root, 'My-Org');
+
+      expect(read('README.md')).toBe('ghcr.io/my-org/canary-rollout:v1 My-Org/canary-rollout@v1');
+    }));
+
   test.each(['', 'my-org/canary-rollout', '--help', '$&'])('set-owner rejects the invalid owner %j', (owner) =>
     withTempRepository((root, read) => {
       expect(() => replaceOwnerPlaceholder(root, owner)).toThrow('is not a GitHub user or organization');
@@ -61,7 +70,7 @@ describe('docs and examples', () => {
 
   test('docs and examples name the action under a single owner, which is not `acme`', () => {
     const owners = texts.flatMap(({ text }) =>
-      [...text.matchAll(/([\w-]+)\/canary-rollout@/g)].map(([, owner]) => owner),
+      [...text.matchAll(/([\w-]+)\/canary-rollout@(?!sha256:)/g)].map(([, owner]) => owner),
     );
 
     expect([...new Set(owners)]).toHaveLength(1);
