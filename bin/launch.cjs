@@ -7,6 +7,12 @@ if (Number(process.versions.node.split('.')[0]) < needed) {
   );
   process.exitCode = 2;
 } else {
+  // As a container's PID 1, a process ignores SIGTERM until it has a handler. A pod that was deleted while the bundle
+  // loaded would go on to start a rollout.
+  if (process.pid === 1)
+    process.on('SIGTERM', () => {
+      if (process.listenerCount('SIGTERM') === 1) process.exit(130);
+    });
   // The bundle is several megabytes, and most commands are short.
   require('node:module').enableCompileCache();
   require('../dist/cli/index.js');
