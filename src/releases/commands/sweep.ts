@@ -101,7 +101,11 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
   if (takeover.kind === 'held')
     return { ...initialEntry, lock: 'held', runUrl: takeover.runUrl, note: 'A run controls it' };
   if (takeover.kind !== 'taken') return { ...initialEntry, lock: 'free', note: takeover.why, failed: true };
-  const result = await runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.commandEvents);
+  const onlySamples = takeover.rollout.control.isSampleOnly && takeover.commandEvents.length === 0;
+  const context = onlySamples
+    ? { ...takeover.context, ...buildSamplingOverrides(takeover.context.store) }
+    : takeover.context;
+  const result = await runRolloutToEnd(deps, context, takeover.rollout, takeover.commandEvents);
   logImpactOfRecoveredRollout(deps, result);
   const { outcome } = result;
   const finalRollout = outcome.kind === 'finished' ? outcome.rollout : takeover.rollout;
@@ -114,6 +118,22 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
     failed: finalRollout.phase === 'halted',
   };
 };
+
+/**
+ * A sweep that only samples a paused rollout soon ends by itself. It ignores a cancellation, because its pod's eviction
+ * must not roll back a healthy canary. It leaves a new `resume` or `promote` pending, so that the sender takes over,
+ * which has the release's files and reports to GitHub.
+ */
+const buildSamplingOverrides = (store: StateStore): { cancelSignal: AbortSignal; store: StateStore } => ({
+  cancelSignal: new AbortController().signal,
+  store: {
+    ...store,
+    async *watchCommands(signal) {
+      for await (const command of store.watchCommands(signal))
+        if (command.name !== 'resume' && command.name !== 'promote') yield command;
+    },
+  },
+});
 
 /** A lock that has no rollout state is taken over and deleted once it stops being renewed. */
 const removeLockIfStale = async (
