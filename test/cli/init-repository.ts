@@ -19,6 +19,8 @@ import { type MockProgram, registerMockProgram } from '../sandbox/virtual/progra
 /** The search for metrics takes most of the time, so a test has to ask for it. */
 const DEFAULT_OPTIONS = { action: 'my-org/canary-rollout@v1', withoutMetrics: true };
 
+export const WORKFLOW_VARIABLES = { CANARY_WATCHDOG_IMAGE: `registry.example/cli@sha256:${'a'.repeat(64)}` };
+
 export const formatManifests = (objects: readonly object[]): string =>
   objects.map((object) => `---\n${JSON.stringify(object)}\n`).join('');
 

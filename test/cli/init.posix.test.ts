@@ -11,10 +11,12 @@ import { runWorkflow } from '../sandbox/examples/jobs.ts';
 import { buildRoutedService } from '../sandbox/manifests.ts';
 import { servePodApp } from '../sandbox/pod-app.ts';
 import { buildShopObjects } from '../sandbox/shop.ts';
+import { WORKFLOW_VARIABLES } from './init-repository.ts';
 import { CLI_CHECKOUT_PATH, type FinishedProcess, type Laptop, runOnLaptop, withLaptopAndCluster } from './laptop.ts';
 import { CTRL_C } from './pty.ts';
 
 const CLI_PATH = join(CLI_CHECKOUT_PATH, 'bin/canary-rollout.cjs');
+const CONTROL_PATH = '.github/workflows/control-checkout.yml';
 const [WORKFLOW_PATH, CONFIG_PATH, RBAC_PATH] = [
   '.github/workflows/release-checkout.yml',
   '.github/canary.yml',
@@ -46,11 +48,13 @@ const runGeneratedWorkflow = async (
   shop: Shop,
   { cwd, cli, read }: Repository,
 ): Promise<readonly (string | undefined)[]> => {
-  const token = shop.cluster.token('canary-rollout', listGrantedRules(readYamlObjects(join(cwd, RBAC_PATH))));
+  const rbac = readYamlObjects(join(cwd, RBAC_PATH));
+  shop.cluster.apply(rbac.filter(({ kind }) => kind === 'ServiceAccount'));
+  const token = shop.cluster.token('canary-rollout', listGrantedRules(rbac));
   const secrets = { KUBECONFIG: (await cli('kubeconfig -n shop', token)).stdout };
   const runs = await runWorkflow(
     parse(read(WORKFLOW_PATH)),
-    { secrets, github: { sha: '1.4.2' } },
+    { secrets, vars: WORKFLOW_VARIABLES, github: { sha: '1.4.2' } },
     {
       review: async () => true,
       shell: () => expect.unreachable('The workflow has no run step'),
@@ -87,7 +91,7 @@ describe('init', () => {
       await expect(`${stderr.replace(/:\d{4,5}(?=,)/, ':PORT')}${stdout}`).toMatchFileSnapshot(
         'init/golden/output.txt',
       );
-      for (const path of [WORKFLOW_PATH, CONFIG_PATH, RBAC_PATH])
+      for (const path of [WORKFLOW_PATH, CONTROL_PATH, CONFIG_PATH, RBAC_PATH])
         await expect(repository.read(path)).toMatchFileSnapshot(path.replace('.github', 'init/golden'));
       expect(await runGeneratedWorkflow(shop, repository)).toEqual(['promoted']);
     }),
@@ -135,7 +139,9 @@ describe('init', () => {
       const { code, stdout, stderr } = await cli(`init --prometheus ${prometheus} --load /api/a?api_key=Zq7key`);
 
       expect(code, stderr).toBe(0);
-      expect([stdout, stderr, read(WORKFLOW_PATH), read(CONFIG_PATH), read(RBAC_PATH)].join('')).not.toContain('Zq7');
+      expect(
+        [stdout, stderr, read(WORKFLOW_PATH), read(CONTROL_PATH), read(CONFIG_PATH), read(RBAC_PATH)].join(''),
+      ).not.toContain('Zq7');
       expect([...stdout.matchAll(/^ {2}gh secret set (\w+)/gm)].map(([, name]) => name)).toEqual(Object.keys(secrets));
       const [, flags] = /canary-rollout (plan .*) --as /.exec(stdout) ?? [];
       const plan = await laptop.exec(['sh', '-c', `"$@" ${flags}`, 'sh', process.execPath, CLI_PATH], secrets).done;
@@ -164,6 +170,41 @@ describe('init', () => {
       const script = parse(read(WORKFLOW_PATH)).jobs.release.steps[1].run.replace(' -i ', ' ');
       const edited = await laptop.exec(['bash', '-c', script], { GITHUB_SHA: 'abc' }).done;
       expect(edited.stdout.trim()).toBe(manifest.replace('checkout:1.4.1', 'checkout:abc'));
+    }),
+  );
+
+  test(
+    'after init, `run --tag` releases without the RBAC file and without a watchdog image',
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const { cli } = openRepository(laptop);
+      await cli('init --without-metrics --weights 50 --interval 1s --drain 1s --watchdog-after 45s');
+
+      const { stdout, stderr } = await cli('run --tag 1.4.2 --yes -o json');
+
+      expect(JSON.parse(stdout), stderr).toMatchObject({ status: 'promoted' });
+      expect(stderr).toContain('no watchdog');
+      expect(shop.cluster.calls.filter(({ resource }) => resource === 'jobs')).toEqual([]);
+    }),
+  );
+
+  test(
+    'rbac prints the files that init wrote, for a release of two services and for a second app',
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const { cli, read } = openRepository(laptop);
+      const items = ['web', 'api'].flatMap((name) => buildRoutedService(name, '1'));
+      shop.cluster.apply(items);
+      laptop.write('app.json', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+      await cli('init web,api --apply app.json --without-metrics');
+      await cli('init checkout --config .github/canary/checkout.yml --without-metrics');
+
+      expect((await cli('rbac')).stdout).toBe(read(RBAC_PATH));
+      expect((await cli('rbac checkout')).stdout).toBe(read('.github/canary/checkout-rbac.yml'));
+      const objects = parseAllDocuments(read(RBAC_PATH)).map((document) => document.toJS());
+      expect(objects.filter(({ metadata }) => metadata.name === 'canary-watchdog')).toHaveLength(1);
+      // The release has one Lease, which is named after its first Deployment.
+      expect(objects.find(({ metadata }) => metadata.name === 'api-canary-watchdog').rules).toContainEqual(
+        expect.objectContaining({ resources: ['leases'], resourceNames: ['canary-rollout-web'] }),
+      );
     }),
   );
 

@@ -198,7 +198,8 @@ const withTargetDefaults = async (cli: CommandContext, steps: readonly ReleaseSt
 
 /** Returns the invocation with the workflow's defaults, or an error message. Flags always win. */
 export const withRepositoryDefaults = async (cli: CommandContext): Promise<Result<Invocation, string>> => {
-  const { run, workspace, options } = cli;
+  const { workspace, options } = cli;
+  let { run } = cli;
   const { values } = run.inputs;
   const command = values['command'] ?? '';
   const tag = asString(options['tag']);
@@ -219,11 +220,12 @@ export const withRepositoryDefaults = async (cli: CommandContext): Promise<Resul
   }
 
   if (ciVariable !== undefined || COMMANDS_WITHOUT_DEFAULTS.includes(command)) return ok(run);
-  if (FILE_INPUTS.includes(versionInput ?? '') || values['namespace'] === '*') return ok(run);
   const steps = listMatchingSteps(workspace, values);
+  if (command === 'rbac') run = (await import('./workflow-release.ts')).withWorkflowWatchdog(run, steps);
+  if (FILE_INPUTS.includes(versionInput ?? '') || values['namespace'] === '*') return ok(run);
   warnOfOtherApps(cli, steps);
   if (steps.length === 0) return ok(run);
-  const targetRun = await withTargetDefaults(cli, steps);
+  const targetRun = await withTargetDefaults({ ...cli, run }, steps);
   if (versionInput !== undefined || !['plan', 'run', 'rbac'].includes(command)) return ok(targetRun);
   const { withUntaggedWorkflowRelease } = await import('./workflow-release.ts');
   return withUntaggedWorkflowRelease({ ...cli, run: targetRun }, steps);

@@ -8,6 +8,7 @@ import { parseHelmCommand } from '../../releases/whole-release/helm.ts';
 import { loadConfiguration } from '../bootstrap/configure.ts';
 import type { Invocation } from '../bootstrap/invocation.ts';
 import { listScriptCommands, parseImageEdits, writeManifestsWithTag } from './init/image-step.ts';
+import { isWatchdogInput, PLACEHOLDER_WATCHDOG_IMAGE } from './init/watchdog.ts';
 import { withInputValues } from './invocation.ts';
 import type { CliContext } from './subcommand.ts';
 import {
@@ -66,11 +67,15 @@ const withStepInputs = (
   evaluate: (text: string, input: string) => string,
 ): Result<Invocation, string> => {
   const defaults: Record<string, string> = {};
+  const lacksWatchdogImage = hasWorkflowExpression(
+    run.inputs.values['watchdog-image'] ?? inputs['watchdog-image'] ?? '',
+  );
   for (const { name, secret } of INPUTS) {
     const text = inputs[name];
     if (text === undefined || name in run.inputs.values || WORKFLOW_ONLY_INPUTS.includes(name)) continue;
     // The step's `until` would pause a resumed rollout again.
     if (name === 'until' && continuesRollout(run)) continue;
+    if (isWatchdogInput(name) && lacksWatchdogImage) continue;
     if (secret) {
       run.log.warning(`\`${name}\` in ${path} is a secret, and is left out. Pass it with --${name}-file`);
       continue;
@@ -87,6 +92,10 @@ const withStepInputs = (
     return problem(`\`helm\` in ${path} runs a post-renderer. To run that program here, pass the command with --helm`);
   run.maskSecrets(listInputSecrets(defaults));
   if (Object.keys(defaults).length > 0) run.log.headline(describeTakenInputs(path, defaults));
+  if (lacksWatchdogImage && run.inputs.values['command'] === 'run')
+    run.log.headline(
+      'This run has no watchdog, because only GitHub knows its image. To start one, add --watchdog-image',
+    );
   return ok(withInputValues(run, defaults));
 };
 
@@ -130,6 +139,16 @@ export const withWorkflowRelease = (
   if (!copies.ok) return copies;
   const commandLinePaths = [...(run.commandLinePaths ?? []), ...copies.value];
   return ok({ ...withInputValues(stepRun.value, { apply: copies.value.join('\n') }), commandLinePaths });
+};
+
+/** Gives `rbac` the workflow's watchdog, so that the new Roles keep its permissions. */
+export const withWorkflowWatchdog = (run: Invocation, steps: readonly ReleaseStep[]): Invocation => {
+  const account = steps
+    .map(({ inputs }) => inputs['watchdog-service-account'])
+    .find((name) => name !== undefined && !hasWorkflowExpression(name));
+  if (account === undefined) return run;
+  const defaults = { 'watchdog-image': PLACEHOLDER_WATCHDOG_IMAGE, 'watchdog-service-account': account };
+  return withInputValues(run, { ...defaults, ...run.inputs.values });
 };
 
 /** Handles `plan`, `run` and `rbac` without a flag for the version. */

@@ -11,8 +11,12 @@ import type { ShopOptions as AppOptions } from '../../sandbox/shop.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 
 /** The bundle that users run. Set `ACCEPTANCE_BUNDLE` to test another build during development. */
-const BUNDLE_PATH = resolve(import.meta.dirname, '../../..', process.env['ACCEPTANCE_BUNDLE'] ?? 'dist/index.js');
-const ACTION_FILE = resolve(import.meta.dirname, '../../../action.yml');
+export const BUNDLE_PATH = resolve(
+  import.meta.dirname,
+  '../../..',
+  process.env['ACCEPTANCE_BUNDLE'] ?? 'dist/index.js',
+);
+export const ACTION_FILE = resolve(import.meta.dirname, '../../../action.yml');
 
 export const HEAD_SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 export const STABLE_IMAGE = 'registry.example/checkout:1.4.1';

@@ -17,6 +17,7 @@ type StringMap = Readonly<Record<string, string>>;
 export interface ExampleStep {
   readonly id?: string;
   readonly if?: string;
+  readonly 'continue-on-error'?: boolean;
   readonly uses?: string;
   readonly with?: Values;
   readonly run?: string;
@@ -85,7 +86,7 @@ const expandMatrix = ({ strategy }: ExampleJob, contexts: ExpressionContexts): r
   );
 
 const runJob = async (job: ExampleJob, baseContexts: ExpressionContexts, runner: StepRunner): Promise<JobResult> => {
-  const steps: Record<string, ShellResult> = {};
+  const steps: Record<string, ShellResult & { readonly outcome?: string }> = {};
   const contexts = { ...baseContexts, steps };
   const runs: RunResult[] = [];
   let isCheckedOut = false;
@@ -95,8 +96,8 @@ const runJob = async (job: ExampleJob, baseContexts: ExpressionContexts, runner:
     else if (step.uses?.includes('/canary-rollout@')) {
       const run = await runner.action(interpolateAll(step.with, contexts), isCheckedOut);
       runs.push(run);
-      if (step.id !== undefined) steps[step.id] = run;
-      if (run.code !== 0) break;
+      if (step.id !== undefined) steps[step.id] = { ...run, outcome: run.code === 0 ? 'success' : 'failure' };
+      if (run.code !== 0 && step['continue-on-error'] !== true) break;
     } else if (step.run !== undefined) {
       const run = runner.shell(
         interpolateExpressions(step.run, contexts),

@@ -5,6 +5,7 @@ import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import { findRegistryDigest } from '../../../base/kube/image-id.ts';
 import { getImageRepository } from '../../../base/kube/image-name.ts';
 import { DEPLOYMENT, type KubeObject, POD, SERVICE } from '../../../base/kube/objects.ts';
+import { describeManagingTool } from '../../../base/kube/owner.ts';
 import { createListRef } from '../../../base/kube/refs.ts';
 import { isMetricsOnlyService } from '../../../base/kube/service-ports.ts';
 import { formatPodLabelSelector, listWorkloadImages, serviceSelectsWorkload } from '../../../base/kube/workloads.ts';
@@ -17,7 +18,12 @@ import { chooseMetrics } from './choose-metrics.ts';
 import type { CommentedInputs, InitInputValues } from './files.ts';
 import { discoverReleaseSetup } from './find-release.ts';
 import { discoverServiceAndRoute } from './find-route.ts';
-import { isManagedCanary, listRequestedDeployments, selectDeploymentToRelease } from './find-workload.ts';
+import {
+  findGitOpsOwner,
+  isManagedCanary,
+  listRequestedDeployments,
+  selectDeploymentToRelease,
+} from './find-workload.ts';
 import { buildPreflightInputForInit } from './parse-flags.ts';
 import { printDiscoveredValue } from './print-discovery.ts';
 import type { ReleaseSetup } from './release-setup.ts';
@@ -202,7 +208,7 @@ export const discoverRelease = async (
   cli: CliContext,
   cluster: ConnectedCluster,
 ): Promise<Result<DiscoveredRelease, StopReason>> => {
-  const flags = cli.run.inputs.values;
+  const flags = { ...cli.run.inputs.values };
   const chosen = await selectDeploymentToRelease(cli, cluster);
   if (!chosen.ok) return chosen;
   const { name: chosenName, namespace = cluster.defaultNamespace } = chosen.value.metadata;
@@ -218,6 +224,13 @@ export const discoverRelease = async (
   const { deployments } = canaries.value;
   const guesses = [...setup.value.guesses, ...canaries.value.guesses];
   if (!('image' in inputs || 'helm' in flags)) guesses.push(...describeTaggedImages(setup.value, deployments));
+  const owner = findGitOpsOwner(chosen.value);
+  if (owner !== null && !('until' in flags)) {
+    flags['until'] = 'verdict';
+    guesses.push(
+      `${chosenName} is managed by ${describeManagingTool(owner)}, so the workflow only tests a version, and your commit deploys it`,
+    );
+  }
 
   const members: CommentedInputs[] = [];
   for (const deployment of deployments) {

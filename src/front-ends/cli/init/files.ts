@@ -1,4 +1,4 @@
-// Builds the config file and the workflow that `init` writes.
+// Builds the config file and the workflows that `init` writes.
 
 import { type Document, isMap, isScalar, parse, parseDocument, stringify } from 'yaml';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
@@ -40,12 +40,16 @@ const listInputsToWrite = (values: InitInputValues): typeof INPUTS => {
   );
 };
 
+/** True if the release only tests the new version, and the team's own step deploys it. */
+export const endsAtVerdict = (values: InitInputValues): boolean => values['until'] === 'verdict';
+
 /**
  * The image and secrets go into the workflow instead of the config file. The image changes with each commit, and only a
- * workflow can read secrets.
+ * workflow can read secrets. `until: verdict` stays beside the deploy step that it needs.
  */
 const belongsInConfigFile = ({ name, inConfigFile }: (typeof INPUTS)[number], values: InitInputValues): boolean => {
   const text = values[name] ?? '';
+  if (name === 'until' && endsAtVerdict(values)) return false;
   const hasSecret = /\$\{\{\s*secrets\./.test(text) || (name === 'prometheus' && hasUrlCredentials(text));
   return inConfigFile && name !== 'image' && !hasSecret;
 };
@@ -138,47 +142,75 @@ const listExtraWorkflowPermissions = (values: InitInputValues, usesOidc: boolean
   return lines;
 };
 
-export const buildInitWorkflowFile = (
+const getWorkflowName = (values: InitInputValues, { name }: InitWorkflowOptions): string | undefined =>
+  name ?? values['deployment']?.split(',')[0];
+
+const buildReleaseStepInputs = (
   values: InitInputValues,
-  {
-    name,
-    actionRef,
-    branch,
-    secretReferences,
-    loginSteps = [],
-    imageSteps = [],
-    extraInputs,
-    comment,
-  }: InitWorkflowOptions,
-): ConfigFile => {
+  { loginSteps = [], extraInputs }: InitWorkflowOptions,
+): InitInputValues => {
   const { config } = values;
-  const workflowName = name ?? values['deployment']?.split(',')[0];
-  const usesOidc = loginSteps.length > 0;
   const inputs = listInputsToWrite(values)
     .filter((input) => !belongsInConfigFile(input, values))
     .map(({ name, secret }) => [
       name,
       secret ? toActionsExpression(`secrets.${toRepositorySecretName(name)}`) : values[name],
     ]);
-  const stepInputs = {
+  return {
     ...Object.fromEntries(inputs),
     ...(config !== undefined && config !== GENERATED_CONFIG_PATH && { config }),
     ...extraInputs,
-    ...(!usesOidc && { kubeconfig: toActionsExpression('secrets.KUBECONFIG') }),
+    ...(loginSteps.length === 0 && { kubeconfig: toActionsExpression('secrets.KUBECONFIG') }),
   };
+};
+
+/** Renders a job from its runner to the action's step. `stepLines` are further keys of that step. */
+const renderJobSteps = (
+  inputs: InitInputValues,
+  { actionRef, secretReferences, loginSteps = [], imageSteps = [], comment }: InitWorkflowOptions,
+  stepLines: readonly string[] = [],
+): string => {
   const earlierSteps = [...imageSteps, ...loginSteps].map((step) => stringify([step], { lineWidth: 0 }));
   if (comment !== undefined) earlierSteps.push(`${comment.replace(/^/gm, '# ')}\n`);
-  const text = `name: release ${workflowName}
-on:
-  push:
-    branches: [${JSON.stringify(branch)}]
-  workflow_dispatch:
+  return `    runs-on: ubuntu-latest
+    steps:
+      - uses: ${CHECKOUT_ACTION_REF}
+        with:
+          persist-credentials: false
+${earlierSteps.join('').replace(/^(?=.)/gm, ' '.repeat(6))}      - uses: ${[actionRef, ...stepLines].join('\n        ')}
+${renderHelmSecretsEnv(secretReferences)}        with:
+${indentWorkflowStepYaml(formatConfigAsYaml(inputs))}`;
+};
 
-permissions:
+const renderPermissions = (values: InitInputValues, { loginSteps = [] }: InitWorkflowOptions): string => `permissions:
   contents: read
   pull-requests: write # the report, as a comment
   statuses: write # the commit status
-${listExtraWorkflowPermissions(values, usesOidc).join('')}
+${listExtraWorkflowPermissions(values, loginSteps.length > 0).join('')}`;
+
+/** The step fails until it is replaced, because a green workflow would look like a deployed version. */
+const OWN_DEPLOY_STEP = `      # Stable has not changed yet. Replace this script with your commit of the new version, or your deploy command.
+      # See docs/guides/gitops.md for a commit step and its permissions.
+      - name: deploy
+        if: contains(fromJSON('["passed", "unchanged"]'), steps.canary.outputs.status)
+        run: |
+          echo "::error::Nothing was deployed. Replace the deploy step of this workflow with your own"
+          exit 1
+`;
+
+export const buildInitWorkflowFile = (values: InitInputValues, options: InitWorkflowOptions): ConfigFile => {
+  const workflowName = getWorkflowName(values, options);
+  const inputs = buildReleaseStepInputs(values, options);
+  const steps = endsAtVerdict(values)
+    ? `${renderJobSteps(inputs, options, ['id: canary'])}${OWN_DEPLOY_STEP}`
+    : renderJobSteps(inputs, options);
+  const text = `name: release ${workflowName}
+on:
+  push:
+    branches: [${JSON.stringify(options.branch)}]
+  workflow_dispatch:
+
+${renderPermissions(values, options)}
 # One release at a time. A new push waits instead of cancelling the running one.
 concurrency:
   group: release-${workflowName}
@@ -187,15 +219,57 @@ concurrency:
 jobs:
   release:
     # needs: build # your job that pushes the image
-    runs-on: ubuntu-latest
-    steps:
-      - uses: ${CHECKOUT_ACTION_REF}
-        with:
-          persist-credentials: false
-${earlierSteps.join('').replace(/^(?=.)/gm, ' '.repeat(6))}      - uses: ${actionRef}
-${renderHelmSecretsEnv(secretReferences)}        with:
-${indentWorkflowStepYaml(formatConfigAsYaml(stepInputs))}`;
+${steps}`;
   return { path: `.github/workflows/release-${workflowName}.yml`, text };
+};
+
+/** Builds the workflow for `abort`, `rollback` and a `plan` of each pull request, with the release's login and inputs. */
+export const buildControlWorkflowFile = (values: InitInputValues, options: InitWorkflowOptions): ConfigFile => {
+  const workflowName = getWorkflowName(values, options);
+  const releaseInputs = buildReleaseStepInputs(values, options);
+  const { image: _image, apply: _apply, until: _until, ...commandInputs } = releaseInputs;
+  const commandSteps = renderJobSteps(
+    { command: toActionsExpression('inputs.command'), ...commandInputs },
+    { ...options, imageSteps: [], comment: undefined },
+  );
+  const planSteps = renderJobSteps(
+    { command: 'plan', ...releaseInputs },
+    { ...options, comment: 'A plan pulls no image, so the image need not be built yet.' },
+    ['id: plan', 'continue-on-error: true'],
+  );
+  const [commands, rollbackHint] = endsAtVerdict(values)
+    ? ['abort', 'To undo a deployed version, revert its commit']
+    : ['abort, rollback', 'rollback undoes the last promoted release'];
+  const text = `# Keep the login and the inputs the same as in release-${workflowName}.yml.
+name: control ${workflowName}
+on:
+  pull_request:
+    branches: [${JSON.stringify(options.branch)}]
+  workflow_dispatch:
+    inputs:
+      command:
+        description: abort stops the open rollout. ${rollbackHint}
+        type: choice
+        default: abort
+        options: [${commands}]
+
+${renderPermissions(values, options)}
+# There is no concurrency group, because an abort must not wait for the release that it stops.
+jobs:
+  command:
+    if: github.event_name == 'workflow_dispatch'
+${commandSteps}
+  plan:
+    # Pull requests from forks and from Dependabot get no login, so they skip this job.
+    if: >-
+      github.event.pull_request.head.repo.full_name == github.repository &&
+      github.event.pull_request.user.login != 'dependabot[bot]'
+${planSteps}      # No plan can be made during a rollout, which is no fault of the pull request.
+      - name: fail if the plan was rejected
+        if: steps.plan.outcome == 'failure' && steps.plan.outputs.reason-code != 'lock-held'
+        run: exit 1
+`;
+  return { path: `.github/workflows/control-${workflowName}.yml`, text };
 };
 
 /** The RBAC file goes next to the config file, by default at `.github/canary-rbac.yml`. */

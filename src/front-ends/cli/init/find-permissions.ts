@@ -1,7 +1,6 @@
 // Collects the permissions for the RBAC file, and warns if they are guessed or cannot be granted by a Role.
 
 import { NAMESPACE, type Permission } from '../../../base/kube/objects.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { ok } from '../../../base/util/units.ts';
 import type { NeededPermissions } from '../../../preflight/needed-permissions.ts';
@@ -63,22 +62,30 @@ const listClusterScopedPermissions = async (
   return permissions;
 };
 
+/** Joins the inputs of several Deployments into one release, whose watchdogs all read the first Deployment's Lease. */
+const joinMembers = (first: PermissionsInput, members: readonly PermissionsInput[]): PermissionsInput => ({
+  ...first,
+  spec: { ...first.spec, groupDeployments: members.map(({ spec }) => spec.deployment) },
+  findMemberSettings: (name) => {
+    const member = members.find(({ spec }) => spec.deployment === name);
+    return member === undefined ? null : { ...member, adapters: member };
+  },
+});
+
 /** `members` has one input for each Deployment of the same chart or manifests. */
 export const collectPermissions = async (
   cli: CliContext,
   ...members: readonly PermissionsInput[]
 ): Promise<NeededPermissions> => {
   const [first] = members;
-  let inputs = members;
-  let clusterScoped: readonly Permission[] = [];
-  if (first?.spec.wholeRelease !== undefined) {
-    const source = await loadSourceForPermissions(cli, first);
-    if (source.ok) clusterScoped = await listClusterScopedPermissions(cli, first, source.value);
-    inputs = members.map((member) => ({ ...member, files: { ...first.files, loadSource: async () => source } }));
-  }
-  const needs = await mapInBatches(inputs, listAllReleasePermissions);
-  return {
-    permissions: [...needs.flatMap(({ permissions }) => permissions), ...clusterScoped],
-    watchdogRbacYaml: needs.flatMap(({ watchdogRbacYaml }) => watchdogRbacYaml ?? []).join('---\n') || null,
-  };
+  if (first === undefined) throw new Error('a release has at least one Deployment');
+  const input = members.length === 1 ? first : joinMembers(first, members);
+  if (input.spec.wholeRelease === undefined) return listAllReleasePermissions(input);
+  const source = await loadSourceForPermissions(cli, first);
+  const clusterScoped = source.ok ? await listClusterScopedPermissions(cli, first, source.value) : [];
+  const needs = await listAllReleasePermissions({
+    ...input,
+    files: { ...first.files, loadSource: async () => source },
+  });
+  return { ...needs, permissions: [...needs.permissions, ...clusterScoped] };
 };

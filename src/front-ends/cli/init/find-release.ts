@@ -13,7 +13,13 @@ import { hasCommitSha, replaceWorkflowExpressions } from '../workflow-steps.ts';
 import { getImageTag } from './app-images.ts';
 import { discoverHelmRelease } from './find-helm-release.ts';
 import { discoverKustomization, readAppManifests, setUpManifestRelease } from './find-manifests.ts';
-import { findHelmReleaseName, listMainImages, selectAppImage } from './find-workload.ts';
+import {
+  findGitOpsOwner,
+  findHelmReleaseName,
+  listMainImages,
+  POD_TEMPLATE_PATHS,
+  selectAppImage,
+} from './find-workload.ts';
 import type { ReleaseSetup, RunningApp } from './release-setup.ts';
 import type { StopReason } from './shared.ts';
 
@@ -80,12 +86,14 @@ const discoverDeployTool = async (cli: CliContext, app: RunningApp): Promise<Res
     if (release === null) return problem('--chart and --values need a Deployment that `helm install` created');
     return discoverHelmRelease(cli, app, release);
   }
-  const owner = findManagingTool(app.deployment, [['f:spec', 'f:template']]);
-  if (release === null && owner !== null)
+  const owner = findManagingTool(app.deployment, POD_TEMPLATE_PATHS);
+  if (release === null && owner !== null) {
+    if (findGitOpsOwner(app.deployment) !== null) return ok(imageSetup);
     return fallBack(
       `The Deployment is managed by ${describeManagingTool(owner)}, which may undo a release of only the image.`,
-      'See docs/guides/gitops.md for `until: promotion`',
+      'See docs/guides/gitops.md for `until: verdict`',
     );
+  }
 
   const setup = release === null ? await discoverKustomization(cli, app) : await discoverHelmRelease(cli, app, release);
   if (!setup.ok) {

@@ -4,7 +4,7 @@ import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import { stripImageTagAndDigest } from '../../../base/kube/image-name.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
 import { DEPLOYMENT, type KubeObject } from '../../../base/kube/objects.ts';
-import { findManagingTool } from '../../../base/kube/owner.ts';
+import { findManagingTool, type ManagingTool } from '../../../base/kube/owner.ts';
 import { createListRef } from '../../../base/kube/refs.ts';
 import { rejectWithFindings } from '../../../base/model/rejection.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
@@ -22,11 +22,21 @@ export const isManagedCanary = ({ metadata }: KubeObject): boolean =>
 const isInSystemNamespace = ({ metadata: { namespace = '' } }: KubeObject): boolean =>
   /^kube-|-system$/.test(namespace);
 
+export const POD_TEMPLATE_PATHS = [['f:spec', 'f:template']] as const;
+
+const isFromFluxHelmRelease = ({ metadata }: KubeObject): boolean =>
+  metadata.labels?.['helm.toolkit.fluxcd.io/name'] !== undefined;
+
+/** Returns the tool that deploys the Deployment from Git, or null if there is none. */
+export const findGitOpsOwner = (deployment: KubeObject): ManagingTool | null => {
+  const owner = findManagingTool(deployment, POD_TEMPLATE_PATHS);
+  return owner?.tool === 'helm' && !isFromFluxHelmRelease(deployment) ? null : owner;
+};
+
 /** Returns null unless the Helm CLI manages the Deployment. Flux's HelmRelease would undo an upgrade from outside. */
 export const findHelmReleaseName = (deployment: KubeObject): string | null => {
   const owner = findManagingTool(deployment, []);
-  const isFromFlux = deployment.metadata.labels?.['helm.toolkit.fluxcd.io/name'] !== undefined;
-  return owner?.tool === 'helm' && !isFromFlux ? owner.name : null;
+  return owner?.tool === 'helm' && !isFromFluxHelmRelease(deployment) ? owner.name : null;
 };
 
 export const listRequestedDeployments = ({ run }: CliContext): readonly string[] =>

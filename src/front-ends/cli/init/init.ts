@@ -1,4 +1,4 @@
-// The `init` subcommand writes the workflow, the config file and the RBAC file for one app. It does not change
+// The `init` subcommand writes the workflows, the config file and the RBAC file for one app. It does not change
 // the cluster.
 
 import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -7,20 +7,23 @@ import { getErrorMessage } from '../../../base/util/format.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import type { ConfigFile } from '../../../config/file.ts';
 import { GENERATED_CONFIG_PATH } from '../../../config/migrate/print/check.ts';
+import { toActionsExpression } from '../../../config/migrate/row.ts';
 import { findWorkspacePathProblem } from '../../../config/text/path.ts';
 import type { PermissionsInput } from '../../../releases/commands/permissions.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
+import { withInputValues } from '../invocation.ts';
 import type { CliContext } from '../subcommand.ts';
 import { listReleaseSteps } from '../workflow-steps.ts';
 import { chooseCloudLogin } from './cloud-login.ts';
 import { type DiscoveredRelease, discoverRelease } from './discover.ts';
-import { buildInitConfigFile, buildInitWorkflowFile, getRbacFilePath } from './files.ts';
+import { buildControlWorkflowFile, buildInitConfigFile, buildInitWorkflowFile, getRbacFilePath } from './files.ts';
 import { collectPermissions } from './find-permissions.ts';
 import { formatInitNextSteps, type InitSummary, toPathFromCurrentDirectory } from './next-steps.ts';
 import { buildPreflightInputForInit, parseConfigFromFlags } from './parse-flags.ts';
 import { replaceSecretsWithReferences } from './secret-references.ts';
 import { buildRbacFileYaml } from './service-account.ts';
 import { connectAndProbeCluster, INTERRUPTED, printWhySubcommandStopped, type StopReason } from './shared.ts';
+import { chooseWatchdogDefaults, PLACEHOLDER_WATCHDOG_IMAGE, WATCHDOG_IMAGE_VARIABLE } from './watchdog.ts';
 
 const ACTION_REF_PATTERN = /^(\.\/[\w./-]*|[\w.-]+\/[\w./-]+@[\w./-]+)$/;
 
@@ -88,7 +91,12 @@ const generateInitFiles = async (
   if (flagError !== null) return problem(flagError);
   const cluster = await connectAndProbeCluster(cli, parseConfigFromFlags(cli, cli.run.inputs.values).settings);
   if (!cluster.ok) return cluster;
-  const release = await discoverRelease(cli, cluster.value);
+  const flags = cli.run.inputs.values;
+  const watchdog = await chooseWatchdogDefaults(flags, cluster.value, cli.run.cancelSignal);
+  if (watchdog === null)
+    cli.run.log.warning('The watchdog is off, because it needs an SCC on OpenShift. See docs/operate/watchdog.md');
+  const run = withInputValues(cli.run, { ...watchdog, ...flags });
+  const release = await discoverRelease({ ...cli, run }, cluster.value);
   if (!release.ok) return release;
   const { target, setup, sharedInputs, inputsByDeployment, guesses, pinnedTag } = release.value;
   const login = await chooseCloudLogin(cli, cluster.value, target.namespace);
@@ -104,14 +112,17 @@ const generateInitFiles = async (
 
   const safeInputs = replaceSecretsWithReferences(sharedInputs.values);
   if (!safeInputs.ok) return safeInputs;
-  const { values, references } = safeInputs.value;
+  const { references } = safeInputs.value;
+  const values = { ...safeInputs.value.values };
+  if (values['watchdog-image'] === PLACEHOLDER_WATCHDOG_IMAGE)
+    values['watchdog-image'] = toActionsExpression(`vars.${WATCHDOG_IMAGE_VARIABLE}`);
   // A discovered `apply` goes beside the step that sets the image. In the config file, it would let `run` release the
   // old tag that the files have.
   const { apply, ...withoutApply } = values;
   const isApplyDiscovered = apply !== undefined && !('apply' in cli.run.inputs.values);
   const actionRef = getActionRef(cli);
   const branch = readDefaultGitBranch(cli.workspace);
-  const workflow = buildInitWorkflowFile(values, {
+  const workflowOptions = {
     name: chooseWorkflowName(cli, target),
     actionRef,
     secretReferences: references,
@@ -120,9 +131,12 @@ const generateInitFiles = async (
     imageSteps: setup.imageSteps,
     extraInputs: isApplyDiscovered ? { apply } : {},
     comment: setup.comment,
-  });
+  };
+  const workflow = buildInitWorkflowFile(values, workflowOptions);
+  const controlWorkflow = buildControlWorkflowFile(values, workflowOptions);
   const files = [
     workflow,
+    controlWorkflow,
     buildInitConfigFile(isApplyDiscovered ? withoutApply : values, sharedInputs.comments, inputsByDeployment),
     {
       path: getRbacFilePath(values),

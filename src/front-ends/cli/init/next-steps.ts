@@ -9,12 +9,19 @@ import {
   replaceWorkflowExpressions,
 } from '../workflow-steps.ts';
 import type { CloudLogin } from './cloud-login.ts';
-import { getRbacFilePath, type InitInputValues, listRepositorySecretNames, listWorkflowOnlyInputs } from './files.ts';
+import {
+  endsAtVerdict,
+  getRbacFilePath,
+  type InitInputValues,
+  listRepositorySecretNames,
+  listWorkflowOnlyInputs,
+} from './files.ts';
 import { formatGetTokenCommand } from './kubeconfig.ts';
 import type { ReleaseSetup } from './release-setup.ts';
 import type { InputsWithSecretReferences } from './secret-references.ts';
 import { formatServiceAccountUser } from './service-account.ts';
 import { quoteShellWord } from './shell.ts';
+import { isWatchdogInput, WATCHDOG_IMAGE_VARIABLE } from './watchdog.ts';
 
 export interface InitSummary extends InputsWithSecretReferences {
   readonly setup: ReleaseSetup;
@@ -62,6 +69,19 @@ Set each to the text that the flag had, and export it under the same name for st
 ${commands.join('')}`;
 };
 
+const usesWatchdogVariable = (values: InitInputValues): boolean =>
+  hasWorkflowExpression(values['watchdog-image'] ?? '');
+
+/** Each release of the action has the file `image.txt`, which names its container image by digest. */
+const listWatchdogImageLines = ({ values, actionRef }: InitSummary): readonly string[] => {
+  if (!usesWatchdogVariable(values)) return [];
+  const [repository] = /^\w[\w.-]*\/[\w.-]+/.exec(actionRef) ?? ['OWNER/canary-rollout'];
+  return [
+    '#    Pin the image of the watchdog, which returns the traffic if the runner dies (docs/operate/watchdog.md)',
+    `gh release download -R ${repository} -p image.txt -O - | gh variable set ${WATCHDOG_IMAGE_VARIABLE}`,
+  ];
+};
+
 /** `--tag` reads the workflow. Where it cannot, the workflow's inputs are spelled out. */
 const listCheckFlags = (cli: CliContext, { values, setup, pinnedTag }: InitSummary): readonly string[] => {
   const tag = pinnedTag ?? EXAMPLE_TAG;
@@ -74,6 +94,7 @@ const listCheckFlags = (cli: CliContext, { values, setup, pinnedTag }: InitSumma
     !helm.includes('--post-renderer') &&
     listMatchingSteps(cli.workspace, config === undefined ? {} : { config }).length === 1;
   for (const name of [...listWorkflowOnlyInputs(values), ...Object.keys(setup.inputs)]) {
+    if (isWatchdogInput(name) && usesWatchdogVariable(values)) continue;
     const text = replaceCommitSha(values[name] ?? '', tag);
     if (canUseTag && !hasWorkflowExpression(text)) continue;
     local[name] = text;
@@ -101,6 +122,7 @@ const listCloudLoginLines = (
   `# 3. Create ${identityToCreate} that trusts these OIDC subjects:`,
   `#      repo:ORG/REPO:ref:refs/heads/${branch}`,
   '#      repo:ORG/REPO:environment:NAME for each job with `environment:`, such as an approval',
+  '#      repo:ORG/REPO:pull_request for the `plan` job. Any branch can then log in. If none should, delete that job',
   '#    This command prints your exact `repo:ORG/REPO`, which may contain ids',
   "gh api 'repos/{owner}/{repo}/actions/oidc/customization/sub' --jq .sub_claim_prefix",
   '#    Then tell the workflow about the identity (docs/guides/cloud-authentication.md)',
@@ -110,11 +132,13 @@ const listCloudLoginLines = (
 
 const describeWorkflowEdits = (cli: CliContext, { actionRef, setup, values, workflowPath }: InitSummary): string => {
   const edits: string[] = [];
-  if (actionRef.startsWith('OWNER/')) edits.push('replace OWNER with the account that hosts the action');
+  if (actionRef.startsWith('OWNER/'))
+    edits.push('replace OWNER with the account that hosts the action, in the control workflow too');
   if (setup.imageRepositories.length > 0)
     edits.push(`add your job that pushes ${setup.imageRepositories.join(', ')} with the commit's SHA as the tag`);
   else if (!('helm' in cli.run.inputs.values))
     edits.push('helm' in values ? 'set the new image in `helm`' : 'add a step that sets the new image in the files');
+  if (endsAtVerdict(values)) edits.push('replace the `deploy` step with your own commit or deploy command');
   if (edits.length === 0) return 'Commit and push';
   return `In ${toPathFromCurrentDirectory(cli, workflowPath)},\n  #    ${edits.join(', and\n  #    ')}. Then commit and push`;
 };
@@ -139,18 +163,22 @@ export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): stri
   const loginLines = [
     ...(login === null ? tokenLines : listCloudLoginLines(login, summary.branch)),
     ...listRepositorySecretNames(values).map((name) => `gh secret set ${name}`),
+    ...listWatchdogImageLines(summary),
   ];
   const guessList = guesses.length === 0 ? '' : `\nGuessed:\n${guesses.map((guess) => `  - ${guess}\n`).join('')}`;
   const runHint =
     setup.imageRepositories.length === 0
       ? ''
-      : `\n\nOr release from here: ${formatCommand(cli.programName, 'run', ...formatInputsAsFlags(values, ['config']), '--tag TAG')}`;
+      : `\n\nOr ${endsAtVerdict(values) ? 'test a version' : 'release'} from here: ${formatCommand(cli.programName, 'run', ...formatInputsAsFlags(values, ['config']), '--tag TAG')}`;
+  const weightsHint = endsAtVerdict(values)
+    ? '\n  #    If Argo CD or Flux manages the route, add the rules that this prints, so that it ignores the weights'
+    : '';
   return `${guessList}${describeSecretReferences(summary)}
 Next:
   # 1. Create the ${login === null ? 'ServiceAccount and its' : "workflow's"} permissions
   ${formatCommand('kubectl apply -f', quoteShellWord(toPathFromCurrentDirectory(cli, getRbacFilePath(values))))}
 
-  # 2. Check a release under those permissions${describeCheckedVersion(summary)}. Nothing is changed
+  # 2. Check a release under those permissions${describeCheckedVersion(summary)}. Nothing is changed${weightsHint}
   ${formatCommand(`${cli.programName} plan`, ...listCheckFlags(cli, summary), `--as ${user}`)}
 
   ${loginLines.join('\n  ')}

@@ -46,6 +46,7 @@ export const buildRbacFileYaml = (
   const subject = user ?? formatServiceAccountUser(namespace);
   for (const [roleNamespace, rolePermissions] of groupPermissionsByNamespace(permissions, namespace))
     documents.push(formatRoleAndBindingYaml(rolePermissions, roleNamespace, subject, buildRoleName(roleNamespace)));
-  if (watchdogRbacYaml !== null) documents.push(watchdogRbacYaml);
+  // The watchdogs of several Deployments share one ServiceAccount.
+  documents.push(...new Set(watchdogRbacYaml?.split(/^---\n/m)));
   return `# RBAC for canary releases of ${namespace}/${deployment}.\n${documents.join('---\n')}`;
 };

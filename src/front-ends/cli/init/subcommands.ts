@@ -8,7 +8,7 @@ const buildCiUserOption = (): Option =>
 
 export const INIT_SUBCOMMAND: Subcommand = {
   name: 'init',
-  summary: 'Write a workflow, a config file and RBAC for a running app',
+  summary: 'Write workflows, a config file and RBAC for a running app',
   details:
     'Finds the Deployment, its Helm release or kustomization, its route and its metrics, and asks if there are several. Any other input is copied into the files, with references to repository secrets in place of credentials. Nothing is written to the cluster.',
   inputsInHelp: [
