@@ -16,6 +16,7 @@ import { renderManifestFile } from './cluster.ts';
 import { GROUP_CASE } from './group.ts';
 import { HANDOVER_CASES } from './handover.ts';
 import { HELM_EXAMPLE_CASE } from './helm-example.ts';
+import { IN_CLUSTER_CASES } from './in-cluster.ts';
 import { LIBRARY_CASES } from './libraries.ts';
 import { LOAD_CASES } from './load.ts';
 import { LOGS_CASES } from './logs.ts';
@@ -36,6 +37,8 @@ export interface RealNodeCase extends RealNodeSetup {
   readonly isShort?: boolean;
   /** True if the case must run alone. A JVM that shares the CPU fails its probes. */
   readonly runsAlone?: boolean;
+  /** True if the case runs the image of the repository's Dockerfile. */
+  readonly needsCliImage?: boolean;
   readonly play: (scene: CaseNamespace) => Promise<void>;
 }
 
@@ -247,6 +250,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   },
   { name: 'watchdog-rbac', title: "the watchdog's Role is missing", app: 'express', play: runMissingWatchdogRoleCase },
   { name: 'no-probe', title: 'no readiness probe', app: 'fastapi', hasProbe: false, play: runNoReadinessProbeCase },
+  ...IN_CLUSTER_CASES,
   ...STICKY_CASES,
   PODINFO_CASE,
 ];

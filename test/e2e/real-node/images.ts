@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { BIN } from '../stack/settings.ts';
+import { buildDockerfileImage } from './dockerfile.ts';
 
 const OCI = 'application/vnd.oci.image';
 
@@ -19,6 +20,8 @@ interface ImageRecipe {
 const IMAGES = {
   pause: { layers: [], command: ['sh', '-c', 'trap exit TERM INT; sleep 2147483647 & wait'], tags: ['1'] },
   kubectl: { layers: ['kubectl'], command: ['sh'], tags: ['1'] },
+  // The repository's Dockerfile adds the files and the settings of this image.
+  cli: { layers: ['nodejs'], command: [], tags: ['1'] },
   traefik: { layers: ['traefik'], command: ['traefik'], tags: ['1'] },
   prometheus: { layers: ['prometheus'], command: ['prometheus'], tags: ['1'] },
   client: { layers: ['nodejs', 'client'], command: ['node', 'client.ts'], tags: ['1'] },
@@ -120,12 +123,13 @@ const pushTag = async (
   image: ImageRecipe,
   layers: readonly Descriptor[],
   tag: string,
+  ownConfig?: object,
 ): Promise<string> => {
   const env = ['PATH=/usr/local/bin:/usr/bin:/bin', `VERSION=${tag}`, `FAULT=${tag}`];
   const imageConfig = {
     architecture: 'amd64',
     os: 'linux',
-    config: { Cmd: image.command, WorkingDir: '/app', Env: env },
+    config: ownConfig ?? { Cmd: image.command, WorkingDir: '/app', Env: env },
     rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
   };
   const config = await pushBlob(repository, Buffer.from(JSON.stringify(imageConfig)), `${OCI}.config.v1+json`);
@@ -160,7 +164,10 @@ export const pushImages = async (registry: string, names: readonly ImageName[]):
       const tar = fs.readFileSync(join(BIN, 'real-node/layers', `${layer}.tar`));
       layers.push(await pushBlob(repository, tar, `${OCI}.layer.v1.tar`));
     }
-    for (const tag of IMAGES[name].tags) digests.set(name, await pushTag(repository, IMAGES[name], layers, tag));
+    const built = name === 'cli' ? buildDockerfileImage() : null;
+    if (built !== null) layers.push(await pushBlob(repository, built.layer, `${OCI}.layer.v1.tar`));
+    for (const tag of IMAGES[name].tags)
+      digests.set(name, await pushTag(repository, IMAGES[name], layers, tag, built?.config));
   }
   return {
     registry,

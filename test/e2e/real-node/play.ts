@@ -114,7 +114,9 @@ const runCaseAndBuildRows = async (
 const runSelectedCases = async ([registry = '', folder = '', ...names]: readonly string[]): Promise<void> => {
   const startedAt = Date.now();
   const cases = selectCasesByName(names);
-  const images = await pushImages(registry, [...PLATFORM_IMAGES, ...new Set(cases.map(({ app }) => app))]);
+  const imageNames = [...PLATFORM_IMAGES, ...new Set(cases.map(({ app }) => app))];
+  if (cases.some(({ needsCliImage }) => needsCliImage)) imageNames.push('cli');
+  const images = await pushImages(registry, imageNames);
   await installPlatform(images);
   const github = await startE2eGitHubMock();
   const recorder = createResultRecorder(console.log);

@@ -25,7 +25,7 @@ spec:
             preStop:
               sleep: { seconds: 5 }
           resources:
-            requests: { cpu: 100m, memory: 128Mi }
+            requests: { cpu: 25m, memory: 128Mi }
 ---
 apiVersion: v1
 kind: Service
