@@ -1,5 +1,6 @@
 # Copy to .github/workflows/ in the repository of your app.
 # Create the environment `production` with required reviewers first. Without reviewers, nothing waits for an approval.
+# Also apply examples/in-cluster/sweep.yaml, whose CronJob analyses the canary while it waits.
 name: release
 on:
   push:
@@ -31,7 +32,8 @@ jobs:
           weights: 5, 20, 50
           interval: 2m
           until: 20 # pause after the 20% step, and free the runner
-          hold: 8h # without an approval by then, sweep.yml rolls back
+          hold: 8h # without an approval by then, the sweep rolls back
+          lock-wait: 2m # a sweep may hold the lock of an earlier canary
           kubeconfig: ${{ secrets.KUBECONFIG }}
           prometheus: service://monitoring/prometheus:9090
           metrics: |

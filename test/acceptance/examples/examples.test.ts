@@ -1,9 +1,19 @@
 // Runs every folder of examples/ unmodified. The first three tests pick up a new folder automatically.
+
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { formatWorkflowExpression } from '../../../src/config/inputs/input-definition.ts';
+import { getArrayAtPath } from '../../e2e/harness/json.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
 import { APP_SCENARIOS } from '../../sandbox/app/scenarios.ts';
 import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
-import { readAllExamples, readExample } from '../../sandbox/examples/folder.ts';
+import {
+  EXAMPLES_ROOT,
+  type Example,
+  readAllExamples,
+  readExample,
+  readYamlObjects,
+} from '../../sandbox/examples/folder.ts';
 import type { StepRun } from '../../sandbox/examples/jobs.ts';
 import {
   EXAMPLE_COMMIT,
@@ -92,8 +102,31 @@ describe.each(readAllExamples().filter(({ name }) => !MULTI_DEPLOYMENT_EXAMPLES.
   },
 );
 
+/** Adds the RBAC of the sweep's CronJob, and a job with its arguments. The real-node suite runs it as a pod. */
+const withSweepCronJob = (example: Example): Example => {
+  const [cronJob, ...rbac] = readYamlObjects(join(EXAMPLES_ROOT, 'in-cluster/sweep.yaml'));
+  const [command, ...flags] = getArrayAtPath(
+    cronJob,
+    'spec',
+    'jobTemplate',
+    'spec',
+    'template',
+    'spec',
+    'containers',
+    0,
+    'args',
+  );
+  const inputs = {
+    ...Object.fromEntries(flags.map((flag) => String(flag).slice(2).split('='))),
+    ...{ command, namespace: cronJob?.metadata.namespace, kubeconfig: formatWorkflowExpression('secrets.KUBECONFIG') },
+  };
+  const jobs = { sweep: { steps: [{ uses: 'OWNER/canary-rollout@v1', with: inputs }] } };
+  const workflows = [...example.workflows, { file: 'sweep.yml', on: { schedule: [] }, jobs }];
+  return { ...example, rbac: [...example.rbac, ...rbac], workflows };
+};
+
 describe('examples/approval', () => {
-  const example = readExample('approval');
+  const example = withSweepCronJob(readExample('approval'));
   const SCHEDULE = { name: 'schedule', payload: {} };
 
   test('keeps a healthy canary through a sweep, and promotes it after the approval', () =>
