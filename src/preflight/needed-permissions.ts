@@ -251,8 +251,11 @@ const buildWatchdogRbacYaml = (
   if (spec.watchdog === null || watchdog === null) return null;
   const { serviceAccount } = spec.watchdog;
   const serviceAccountManifest = `# The watchdog has its own ServiceAccount.\n${formatServiceAccountYaml(serviceAccount, namespace)}---\n`;
-  if (target !== null && routeSelection !== null)
-    return `${serviceAccountManifest}${watchdog.formatRole({ target, watchdog: spec.watchdog })}`;
+  if (target !== null && routeSelection !== null) {
+    const { groupDeployments } = spec;
+    const member = { ...target, ...(groupDeployments && { groupDeployments }) };
+    return `${serviceAccountManifest}${watchdog.formatRole({ target: member, watchdog: spec.watchdog })}`;
+  }
   const statePermission = { resourceName: buildStateObjectName(getStateOwner(spec)), verbs: ['get'], why: '' };
   const patchedResources: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
     spec.route?.kind === 'replicas'
