@@ -316,7 +316,15 @@ test(
     expect(parseAllDocuments(read('canary-rbac.yml')).map((document) => document.toJS())).toMatchObject([
       { kind: 'Role' },
       { kind: 'RoleBinding', subjects: [{ kind: 'User', name: 'canary-rollout-shop' }] },
+      { kind: 'ServiceAccount', metadata: { name: 'canary-watchdog' } },
+      { kind: 'Role' },
+      { kind: 'RoleBinding', subjects: [{ kind: 'ServiceAccount', name: 'canary-watchdog' }] },
     ]);
+    const { permissions, jobs } = parse(read('workflows/control-checkout.yml'));
+    expect(permissions).toMatchObject({ 'id-token': 'write' });
+    for (const { steps } of [jobs.command, jobs.plan])
+      expect(steps.slice(0, 3)).toEqual(readSteps('checkout').slice(0, -1));
+    expect(output).toContain('repo:ORG/REPO:pull_request');
     expect((await rbac()).output).toContain(read('canary-rbac.yml').trimEnd());
   }),
 );

@@ -10,6 +10,7 @@ import { createSecretMasker } from '../../src/config/secrets/masker.ts';
 import { runInit } from '../../src/front-ends/cli/init/init.ts';
 import { printRbac } from '../../src/front-ends/cli/init/rbac.ts';
 import { createCliInvocation } from '../../src/front-ends/cli/invocation.ts';
+import { withRepositoryDefaults } from '../../src/front-ends/cli/repository-defaults.ts';
 import type { Terminal } from '../../src/front-ends/cli/terminal.ts';
 import type { Shop, StepInputs } from '../acceptance/harness/shop.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
@@ -91,12 +92,10 @@ export const openInitRepository = (
         env: { PATH: workspace, KUBECONFIG: shop.kubeconfigPath },
         cancelSignal: new AbortController().signal,
       });
-      const code = await subcommand({
-        ...context,
-        run,
-        options: { ...DEFAULT_OPTIONS, ...options },
-        interrupt: ignore,
-      });
+      const cli = { ...context, run, options: { ...DEFAULT_OPTIONS, ...options }, interrupt: ignore };
+      const withDefaults = await withRepositoryDefaults(cli);
+      if (!withDefaults.ok) throw new Error(withDefaults.problem);
+      const code = await subcommand({ ...cli, run: withDefaults.value });
       return { code, output: lines.join('\n') };
     };
   const read = (path: string): string => readFileSync(join(workspace, '.github', path), 'utf8');

@@ -283,9 +283,11 @@ describe('init', () => {
         config: '.github/canary/web.yml',
         'slack-token': expect.stringContaining('secrets.SLACK_TOKEN'),
       });
-      expect([WORKFLOW_PATH, '.github/canary/web.yml', '.github/canary/web-rbac.yml'].map(read).join('')).not.toContain(
-        'xoxb',
-      );
+      const { command, plan } = parse(read(CONTROL_PATH)).jobs;
+      expect([command, plan].map(({ steps }) => 'slack-token' in steps[1].with)).toEqual([true, false]);
+      expect(
+        [WORKFLOW_PATH, CONTROL_PATH, '.github/canary/web.yml', '.github/canary/web-rbac.yml'].map(read).join(''),
+      ).not.toContain('xoxb');
     }),
   );
 });

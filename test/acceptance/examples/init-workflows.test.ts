@@ -38,10 +38,11 @@ const setUpRepository = async (shop: Shop, flags: StepInputs = {}, files: StepIn
   const rbac = readYamlObjects(join(workspace, '.github/canary-rbac.yml'));
   shop.cluster.apply(rbac.filter(({ kind }) => kind === 'ServiceAccount'));
   const secrets = { KUBECONFIG: shop.cluster.kubeconfig(shop.cluster.token('canary-rollout', listGrantedRules(rbac))) };
+  const vars = { ...WORKFLOW_VARIABLES };
   const summaries: string[] = [];
   const trigger = async (name: string, event: RunEvent): Promise<readonly string[]> => {
     const github = { sha: SHA, repository: 'acme/checkout', event_name: event.name, event: event.payload };
-    const contexts = { secrets, github, vars: WORKFLOW_VARIABLES, inputs: Object(event.payload).inputs };
+    const contexts = { secrets, github, vars, inputs: Object(event.payload).inputs };
     const steps: string[] = [];
     await runWorkflow(parse(read(`workflows/${name}.yml`)), contexts, {
       review: async () => true,
@@ -73,7 +74,7 @@ const setUpRepository = async (shop: Shop, flags: StepInputs = {}, files: StepIn
   };
   const expectSteps = async (name: string, event: RunEvent, steps: readonly unknown[]): Promise<void> =>
     expect(await trigger(name, event), summaries.at(-1)).toEqual(steps);
-  return { ...repository, output, summaries, expectSteps };
+  return { ...repository, output, summaries, vars, expectSteps };
 };
 
 describe('the control workflow', () => {
@@ -121,6 +122,7 @@ describe('the control workflow', () => {
       rmSync(join(workspace, '.github/canary.yml'));
 
       await expectSteps('control-checkout', PULL_REQUEST, ['rejected', 'exit 1']);
+      expect(shop.github.statuses).toEqual([]);
       await expectSteps('control-checkout', openedBy('mona', 'mona/checkout'), []);
       await expectSteps('control-checkout', openedBy('dependabot[bot]', 'acme/checkout'), []);
     }),
@@ -166,6 +168,18 @@ describe('the watchdog', () => {
         expect(read('canary-rbac.yml')).toContain(role);
       })();
     },
+  );
+
+  test(
+    "without its image's variable, an abort works and a release is rejected",
+    inShop(WITH_PULL, async (shop) => {
+      const { expectSteps, vars } = await setUpRepository(shop, { weights: '20, 50', until: '20' });
+      await expectSteps('release-checkout', PUSH, ['paused']);
+      vars.CANARY_WATCHDOG_IMAGE = '';
+
+      await expectSteps('control-checkout', buildDispatch('abort'), ['aborted']);
+      await expectSteps('release-checkout', PUSH, ['rejected']);
+    }),
   );
 
   test('on OpenShift, it is on only if a flag asks for it', async () => {

@@ -4,6 +4,7 @@ import { type Document, isMap, isScalar, parse, parseDocument, stringify } from 
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import type { ConfigFile } from '../../../config/file.ts';
 import { INPUTS } from '../../../config/inputs/inputs.ts';
+import { NOTIFIER_INPUTS } from '../../../config/inputs/notifier-inputs.ts';
 import { formatConfigAsYaml, GENERATED_CONFIG_PATH } from '../../../config/migrate/print/check.ts';
 import { CHECKOUT_ACTION_REF } from '../../../config/migrate/print/files.ts';
 import { type ConfigValues, toActionsExpression } from '../../../config/migrate/row.ts';
@@ -190,7 +191,7 @@ ${listExtraWorkflowPermissions(values, loginSteps.length > 0).join('')}`;
 
 /** The step fails until it is replaced, because a green workflow would look like a deployed version. */
 const OWN_DEPLOY_STEP = `      # Stable has not changed yet. Replace this script with your commit of the new version, or your deploy command.
-      # See docs/guides/gitops.md for a commit step and its permissions.
+      # A push needs \`contents: write\` and \`persist-credentials: true\` above. See docs/guides/gitops.md.
       - name: deploy
         if: contains(fromJSON('["passed", "unchanged"]'), steps.canary.outputs.status)
         run: |
@@ -232,8 +233,12 @@ export const buildControlWorkflowFile = (values: InitInputValues, options: InitW
     { command: toActionsExpression('inputs.command'), ...commandInputs },
     { ...options, imageSteps: [], comment: undefined },
   );
+  // A plan notifies nobody. It sets no commit status, because a failed one would outlast a successful re-run.
+  const planInputs = Object.entries(releaseInputs).filter(
+    ([input]) => !NOTIFIER_INPUTS.some(({ name }) => name === input),
+  );
   const planSteps = renderJobSteps(
-    { command: 'plan', ...releaseInputs },
+    { command: 'plan', ...Object.fromEntries(planInputs), 'commit-status': 'false' },
     { ...options, comment: 'A plan pulls no image, so the image need not be built yet.' },
     ['id: plan', 'continue-on-error: true'],
   );

@@ -27,6 +27,7 @@ rules:
   - { apiGroups: ["autoscaling"], resources: ["horizontalpodautoscalers"], verbs: [list] }
   - { apiGroups: ["keda.sh"], resources: ["scaledobjects"], verbs: [list] }
   - { apiGroups: ["gateway.networking.k8s.io"], resources: ["httproutes"], verbs: [get, patch] }
+  - { apiGroups: ["batch"], resources: ["jobs"], verbs: [get, create, delete] }
   # A release works without these.
   - { apiGroups: [""], resources: ["configmaps"], verbs: [watch] } # optional: receive commands without polling
   - { apiGroups: [""], resources: ["events"], verbs: [list, create] } # optional: show the release in `kubectl describe`; report why a pod is stuck
@@ -68,3 +69,24 @@ metadata: { name: canary-rollout-shop-checkout, namespace: "monitoring" }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: canary-rollout-shop-checkout }
 subjects:
   - { kind: ServiceAccount, name: "canary-rollout", namespace: "shop" }
+---
+# The watchdog has its own ServiceAccount.
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: "canary-watchdog", namespace: "shop" }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: "checkout-canary-watchdog", namespace: "shop" }
+rules:
+  - { apiGroups: ["coordination.k8s.io"], resources: ["leases"], resourceNames: ["canary-rollout-checkout"], verbs: [get] }
+  - { apiGroups: [""], resources: ["configmaps"], resourceNames: ["canary-rollout-checkout"], verbs: [get] }
+  - { apiGroups: ["gateway.networking.k8s.io"], resources: ["httproutes"], resourceNames: ["checkout"], verbs: [get, patch] }
+  - { apiGroups: [""], resources: ["services"], resourceNames: ["checkout-canary"], verbs: [get, patch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: "checkout-canary-watchdog", namespace: "shop" }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: "checkout-canary-watchdog" }
+subjects:
+  - { kind: ServiceAccount, name: "canary-watchdog", namespace: "shop" }

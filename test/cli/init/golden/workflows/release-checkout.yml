@@ -26,4 +26,6 @@ jobs:
         with:
           image: registry.example/checkout:${{ github.sha }}
           namespace: shop
+          watchdog-image: ${{ vars.CANARY_WATCHDOG_IMAGE }}
+          watchdog-service-account: canary-watchdog
           kubeconfig: ${{ secrets.KUBECONFIG }}
