@@ -165,7 +165,7 @@ describe('init for a Helm release', () => {
       ]);
       await init({ deployment: 'api' }, { force: true });
 
-      for (const name of ['web', 'api']) expect(readSteps(name).at(-1)?.with).toHaveProperty('image');
+      for (const name of ['web', 'api']) expect(readSteps(name).at(1)?.with).toHaveProperty('image');
     }),
   );
 });

@@ -2,7 +2,6 @@
 
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { formatWorkflowExpression } from '../../../src/config/inputs/input-definition.ts';
 import { getArrayAtPath } from '../../e2e/harness/json.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
 import { APP_SCENARIOS } from '../../sandbox/app/scenarios.ts';
@@ -118,7 +117,7 @@ const withSweepCronJob = (example: Example): Example => {
   );
   const inputs = {
     ...Object.fromEntries(flags.map((flag) => String(flag).slice(2).split('='))),
-    ...{ command, namespace: cronJob?.metadata.namespace, kubeconfig: formatWorkflowExpression('secrets.KUBECONFIG') },
+    ...{ command, namespace: cronJob?.metadata.namespace, kubeconfig: `\${{ secrets.KUBECONFIG }}` },
   };
   const jobs = { sweep: { steps: [{ uses: 'OWNER/canary-rollout@v1', with: inputs }] } };
   const workflows = [...example.workflows, { file: 'sweep.yml', on: { schedule: [] }, jobs }];

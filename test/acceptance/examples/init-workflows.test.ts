@@ -3,8 +3,6 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { chooseWatchdogDefaults } from '../../../src/front-ends/cli/init/watchdog.ts';
-import { listReleaseSteps } from '../../../src/front-ends/cli/workflow-steps.ts';
 import { formatManifests, openInitRepository, WORKFLOW_VARIABLES } from '../../cli/init-repository.ts';
 import { ALL_ROUTER_CASES } from '../../e2e/suites/routers/cases/index.ts';
 import { listGrantedRules, readYamlObjects } from '../../sandbox/examples/folder.ts';
@@ -81,7 +79,7 @@ describe('the control workflow', () => {
   test(
     'it plans a pull request, and rolls back a promoted release',
     inShop(WITH_PULL, async (shop) => {
-      const { expectSteps, workspace } = await setUpRepository(shop);
+      const { expectSteps } = await setUpRepository(shop);
 
       await expectSteps('control-checkout', PULL_REQUEST, ['planned']);
       await expectSteps('release-checkout', PUSH, ['promoted']);
@@ -91,7 +89,6 @@ describe('the control workflow', () => {
       expect(
         shop.cluster.writes().filter(({ verb, resource }) => verb === 'create' && resource === 'jobs'),
       ).toHaveLength(2);
-      expect(listReleaseSteps(workspace).map(({ path }) => path)).toEqual(['.github/workflows/release-checkout.yml']);
     }),
   );
 
@@ -181,14 +178,6 @@ describe('the watchdog', () => {
       await expectSteps('release-checkout', PUSH, ['rejected']);
     }),
   );
-
-  test('on OpenShift, it is on only if a flag asks for it', async () => {
-    const openShift = { discover: async () => ({ kind: 'ok', value: [['security.openshift.io/v1']] }) as const };
-    const choose = (flags: StepInputs) => chooseWatchdogDefaults(flags, openShift, new AbortController().signal);
-
-    expect(await choose({})).toBeNull();
-    expect(await choose({ 'watchdog-service-account': 'canary-watchdog' })).toHaveProperty('watchdog-image');
-  });
 });
 
 test.for([

@@ -54,6 +54,7 @@ jobs:
           watchdog-image: ${{ vars.CANARY_WATCHDOG_IMAGE }}
           watchdog-service-account: canary-watchdog
           kubeconfig: ${{ secrets.KUBECONFIG }}
+          commit-status: "false"
       # No plan can be made during a rollout, which is no fault of the pull request.
       - name: fail if the plan was rejected
         if: steps.plan.outcome == 'failure' && steps.plan.outputs.reason-code != 'lock-held'
