@@ -73,7 +73,8 @@ const applyPreviewOrMatchInput = (
  */
 export const applyPreviewMirrorAndStickyInputs = (
   target: PreviewTarget,
-  spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'clusterOptions'> & SpecWithMetrics,
+  spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'clusterOptions' | 'policy'> &
+    SpecWithMetrics,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
   report: ReportFinding,

@@ -9,7 +9,7 @@ import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 
 export const withStickyCookie = (
   target: UnroutedTarget,
-  spec: Pick<Spec, 'sticky' | 'timeoutMs' | 'clusterOptions'>,
+  spec: Pick<Spec, 'sticky' | 'timeoutMs' | 'clusterOptions' | 'policy'>,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
   report: ReportFinding,

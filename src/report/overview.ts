@@ -1,6 +1,7 @@
 // Builds the report of the `status` and `sweep` commands.
 
 import { withRuleId } from '../base/findings/finding.ts';
+import { listMembers } from '../base/model/group.ts';
 import type { RolloutEntry, RunOutcome } from '../base/model/outcome.ts';
 import type { Rollout, Wait } from '../base/model/rollout.ts';
 import { formatWeight } from '../base/util/format.ts';
@@ -133,9 +134,11 @@ export const buildControlCommandHeadline = (
     if (failed) return inlineText`⛔ sweep${inCluster}: ${failedCount} of ${countText} could not be recovered`;
     if (first === undefined) return inlineText`🟢 sweep${inCluster}: no rollout is open`;
     const rollbacks = rollouts.filter(({ rollout, isTakenOver }) => isTakenOver && rollout?.phase === 'rolled-back');
-    return rollbacks.length === 0
+    if (rollbacks.length > 0) return inlineText`🟠 sweep${inCluster}: rolled back ${rollbacks.length} of ${countText}`;
+    const unanalysedCount = rollouts.filter(({ rollout }) => rollout !== null && isPausedWithoutData(rollout)).length;
+    return unanalysedCount === 0
       ? inlineText`🟢 sweep${inCluster}: ${countText}, all safe`
-      : inlineText`🟠 sweep${inCluster}: rolled back ${rollbacks.length} of ${countText}`;
+      : inlineText`🟠 sweep${inCluster}: no metrics for ${unanalysedCount} of ${countText}`;
   }
   const name =
     rollouts.length === 1 && first !== undefined
@@ -211,6 +214,10 @@ const formatDeploymentCell = ({ namespace, deployment, rollout }: RolloutEntry):
   const name = inlineCode(`${namespace}/${deployment}`);
   return cluster === undefined ? name : inlineText`${name} in ${cluster}`;
 };
+
+const isPausedWithoutData = (rollout: Rollout): boolean =>
+  rollout.phase === 'left' &&
+  listMembers(rollout).some(({ analysis }) => analysis.metrics.some(({ noDataSince }) => noDataSince !== null));
 
 const PHASES_WITHOUT_JOB: ReadonlySet<Rollout['phase']> = new Set([
   'promoted',

@@ -19,6 +19,7 @@ export const TEXT_FIELDS = {
   rejection: 'message',
   text: 'message',
   trafficProblem: 'message',
+  untestedChanges: 'message',
   waitingFor: 'message',
   warnings: 'message',
   why: 'message',

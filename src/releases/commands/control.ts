@@ -45,6 +45,7 @@ import {
   reopenSavedRollout,
 } from '../../core/rollout/status.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { waitForRunningSweep } from './await-sweep.ts';
 
 /** The spec and the dependencies that a command on open rollouts needs. */
 export interface ControlInput extends JobDependencies {
@@ -118,6 +119,8 @@ export const sendRolloutCommand = async (
     return buildAlreadyPromotedResult(commandContext);
 
   if (state.lock !== null) {
+    if (input.spec.until !== null && (await waitForRunningSweep(input, store)))
+      return sendRolloutCommand(input, name, sender, run, sendToExternalController);
     if (wasCommandSentByEarlierAttempt(rollout.control.commands, name, run))
       return takeOverAndApplyCommand(commandContext);
     const rejectionReason = findReasonCommandCannotBeForwarded(commandContext, rollout);
@@ -282,7 +285,7 @@ const COMMAND_TIMEOUT_MS: Ms = 90_000;
 const APPLIED_COMMAND_TEXTS: Readonly<Record<CommandName, string>> = {
   pause: 'The rollout is paused, and its analysis continues',
   resume: 'The rollout continues',
-  promote: 'The rollout skips its remaining steps, and promotes',
+  promote: 'The rollout skips its remaining steps',
   abort: 'The rollout is aborted. All traffic returns to the old version',
 };
 

@@ -37,6 +37,7 @@ import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { describeUserImpact } from '../../report/harm.ts';
 import { toPlainText } from '../../report/inline.ts';
 import { hasSameReleaseDigest } from '../whole-release/manifests.ts';
+import { waitForRunningSweep } from './await-sweep.ts';
 import { isRevertToStableVersion } from './revert.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists } from './run-order.ts';
 
@@ -70,6 +71,7 @@ const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject)
   for (;;) {
     const result = await tryRecoverOpenRollout(input, subject);
     if (result.kind !== 'held') return result;
+    if (await waitForRunningSweep(input, input.store)) continue;
     if (input.clock.now() >= giveUpAt || input.cancelSignal.aborted)
       return buildFinalResult(buildLockHeldRejection(result.held, subject));
     const logState = { holder: `${result.held.holder} ${result.held.holderStep}`, at: input.clock.now() };

@@ -58,6 +58,26 @@ test(
 );
 
 test(
+  'a `resume` with `until` waits for a running sweep',
+  inShop({ rps: 50 }, async (shop) => {
+    const sweep = await startSweepOfSoak(shop);
+
+    expectPausedAtWeight(shop, await runCommandJob(shop, 'resume', { until: '60' }), 60);
+    await sweep.ended;
+  }),
+);
+
+test(
+  'a sweep without metrics does not call the canary safe',
+  inShop({ rps: 50 }, async (shop) => {
+    await startSoak(shop);
+    shop.prometheus.faults.push({ matches: () => true, answer: { kind: 'status', code: 503 } });
+
+    expect((await shop.release(SWEEP_INPUTS)).summary).toMatch(/^### 🟠/);
+  }),
+);
+
+test(
   'an `abort` during a sweep is applied by the sweep',
   inShop({ rps: 50 }, async (shop) => {
     const sweep = await startSweepOfSoak(shop);

@@ -3,6 +3,7 @@ import { routers } from '../../../src/adapters/routers/index.ts';
 import { type Finding, reportTo } from '../../../src/base/findings/finding.ts';
 import type { HeaderRouting } from '../../../src/base/model/traffic.ts';
 import { applyPreviewMirrorAndStickyInputs } from '../../../src/preflight/preview.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../fakes/rollout-policy.ts';
 import { buildRouterTarget } from '../adapters/routers/routes.ts';
 import { stringContainingInOrder } from './input.ts';
 
@@ -27,6 +28,7 @@ const checkPreviewOrMirror = (
     buildRouterTarget([], target),
     {
       ...spec,
+      policy: UNGATED_ROLLOUT_POLICY,
       timeoutMs: 60_000,
       clusterOptions: { allow: [], copiedKinds: [], promoteAt: 'all-traffic' },
       metrics: [{ preset: 'auto' }],

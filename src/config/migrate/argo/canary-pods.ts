@@ -66,7 +66,7 @@ const convertAbortScaleDownDelay = (delay: SourceField): readonly Row[] => {
       Row.changed(delay, 'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.'),
     ];
   const hold = formatDurationInput(Math.min(MAX_HOLD_MS, delayMs || MAX_HOLD_MS));
-  const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a scheduled \`sweep\` after ${hold}. A manual abort deletes it at once.`;
+  const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a \`sweep\` after ${hold}. A manual abort deletes it at once.`;
   return [Row.changed(delay, text, { 'on-failure': 'hold', hold })];
 };
 
