@@ -366,6 +366,8 @@ build_argo() {
 # Argo CD's own main package links all eleven of its programs. This one has the two that sync an Application.
 build_argocd() {
   copy_sources "$(module_dir "github.com/argoproj/argo-cd/v3@v$1")"
+  # The module of 3.2.12 does not compile: controller/cache/info.go calls this function by an exported name.
+  sed -i 's/validateExternalURL/ValidateExternalURL/g' util/settings/settings.go
   cat >cmd/main.go <<'EOF'
 package main
 
