@@ -98,11 +98,27 @@ const formatOwnerMetadataYaml = ({ name, namespace }: ManagingTool): readonly st
 const ARGO_CD_NOTE = ['# While this is set, a sync does not update these lists. Remove it to change them in git.'];
 
 /**
+ * Selects the defaults that the API server adds to most Gateway API rules. With RespectIgnoreDifferences, a sync applies
+ * the live rules (`normalizeTargetResources` in controller/sync.go). Their defaults then count as applied and missing
+ * from git, so the Application would stay OutOfSync, and self-heal would sync it forever.
+ */
+const listRouteDefaultJqPaths = (ref: ObjectRef, fields: readonly string[]): readonly string[] => {
+  if (!fields.some((field) => /^spec\.rules\[\d*\]\.backendRefs/.test(field))) return [];
+  const paths = ['.spec.rules[]?.backendRefs[]? | (.group, .kind, .weight) | select(IN("", "Service", 1))'];
+  if (ref.kind === 'HTTPRoute')
+    paths.push('.spec.rules[]?.matches | select(. == [{path: {type: "PathPrefix", value: "/"}}])');
+  return paths;
+};
+
+/**
  * Builds Argo CD's `ignoreDifferences` setting. See https://argo-cd.readthedocs.io/en/stable/user-guide/diffing/ and
  * …/sync-options/#respect-ignore-difference-configs
  */
 const buildArgoCdSnippet = (owner: ManagingTool, ref: ObjectRef, fields: readonly string[]): readonly string[] => {
-  const jqPaths = removeDuplicates(fields.filter((field) => !isJsonPointer(field)).map(toJqPath));
+  const jqPaths = removeDuplicates([
+    ...fields.filter((field) => !isJsonPointer(field)).map(toJqPath),
+    ...listRouteDefaultJqPaths(ref, fields),
+  ]);
   const pointers = fields.filter(isJsonPointer);
   const lines = [
     'apiVersion: argoproj.io/v1alpha1',

@@ -35,6 +35,12 @@ const checkRouteOwner = (metadata: OwnerMetadata, changes: GitopsContextOverride
     buildGitopsCache(buildOwnedDeployment({}), buildOwnedRoute(metadata)),
   );
 
+/** Without these, the real Argo CD stays OutOfSync after its second sync of the route. */
+const ROUTE_DEFAULT_PATHS = [
+  '.spec.rules[]?.backendRefs[]? | (.group, .kind, .weight) | select(IN("", "Service", 1))',
+  '.spec.rules[]?.matches | select(. == [{path: {type: "PathPrefix", value: "/"}}])',
+];
+
 describe('a stable Deployment that a GitOps tool manages', () => {
   test.each([
     ['Argo CD', ARGO_DEPLOYMENT_METADATA, 'Argo CD Application shop-prod'],
@@ -238,6 +244,7 @@ describe('a route that a GitOps tool manages', () => {
             jqPathExpressions: [
               '.spec.rules[]?.backendRefs[]? | select(.name == "checkout-canary")',
               '.spec.rules[]?.backendRefs[]? | select(.name == "checkout") | .weight',
+              ...ROUTE_DEFAULT_PATHS,
             ],
           },
         ],
@@ -275,6 +282,7 @@ describe('a route that a GitOps tool manages', () => {
             jqPathExpressions: [
               '.spec.rules[]?.backendRefs[]? | select(.name == "checkout-canary")',
               '.spec.rules[]?.backendRefs[]?.weight',
+              ...ROUTE_DEFAULT_PATHS,
             ],
           },
         ],
