@@ -27,6 +27,9 @@ describe.each(TEAM_TOOLS)('`until: verdict` with `%s` and three services', (tool
       expectStatus(release, 'passed', 'canary-passed', 0);
       expect(release.result).toMatchObject({ services: Array(3).fill({ status: 'passed' }) });
       expect(team.jobs).toHaveLength(1);
+      expect(release.result).toMatchObject({
+        warnings: expect.arrayContaining([expect.stringContaining('Job migrate')]),
+      });
       expect(listObjectNames(team, 'batch/v1', 'Job')).toEqual([]);
       expect(listObjectNames(team, 'v1', 'ConfigMap')).not.toContain('flags');
       expectGroupOnVersion(team, '1');

@@ -277,12 +277,15 @@ const listCleanUpTasks = (
   tasks.push(...listLeaveToOtherToolTasks(context));
   tasks.push(buildHandOverTask(context, 'clean-up', isRolledBack));
   tasks.push(buildDeleteUnusedRecordsTask(context));
-  if (!isRolledBack || context.hasPassed) return tasks;
+  if (!isRolledBack) return tasks;
 
   const startedMigrations = migrations
     .filter((migration) => isJobOrPod(migration.ref) && buildStartMigrationTaskKey(migration) in startTimes)
     .map(({ ref }) => `${ref.kind} ${ref.name}`);
-  const note = `The migration is not rolled back. The old version keeps running against any changes made by ${startedMigrations.join(', ')}`;
+  const effect = `keeps running against any changes made by ${startedMigrations.join(', ')}`;
+  const note = context.hasPassed
+    ? `Until your deploy command has run, the old version ${effect}`
+    : `The migration is not rolled back. The old version ${effect}`;
   if (startedMigrations.length > 0) tasks.push({ key: 'migration-stays', run: async () => ({ kind: 'done', note }) });
   return tasks;
 };
