@@ -65,6 +65,12 @@ describe.each(TEAM_TOOLS)('`until: verdict` with `%s` and three services', (tool
     }));
 });
 
+test('the installed files are unchanged, although they have a migration hook', () =>
+  inGroupShop('apply', async (team) => {
+    expectStatus(await team.deploy(buildGroupRelease('1'), VERDICT), 'unchanged', 'already-running', 0);
+    expect(team.cluster.writes()).toEqual([]);
+  }));
+
 test('a new Secret of a rendered chart stays for Helm to adopt, unless it is a temporary hook', () =>
   inTeam({ tool: 'apply', installed: buildGroupRelease('1'), inputs: { deployment: 'web' } }, async (team) => {
     editObject(team, team.object('Deployment', 'web'), ({ metadata }) =>

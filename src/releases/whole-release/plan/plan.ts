@@ -171,7 +171,9 @@ const buildReleasePlanFromClusterDiff = (
     ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
     ...(others.staleReaders.length > 0 && { staleReaders: others.staleReaders }),
   };
+  // Another tool's deploy leaves no record, so its Jobs would look new in every run.
   const hasNewJobs =
+    !endsAtVerdict(spec) &&
     !hasSameReleaseDigest(desiredRelease, record?.jobsDigest ?? record?.digest) &&
     migrations.some(({ isHook }) => isHook !== true);
   const hasChangedObjects = changes.some(({ when }) => via !== 'followers' || when !== 'canary');
