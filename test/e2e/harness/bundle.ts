@@ -12,6 +12,8 @@ export const pinBundleCopy = (): void => {
   const copy = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-bundle-'));
   fs.cpSync(dirname(BUNDLE), join(copy, 'dist'), { recursive: true });
   fs.copyFileSync(join(BUNDLE, '../../action.yml'), join(copy, 'action.yml'));
+  // The CLI reads its version from this file.
+  fs.copyFileSync(join(import.meta.dirname, '../../../package.json'), join(copy, 'package.json'));
   process.env['CANARY_E2E_BUNDLE'] = join(copy, 'dist/index.js');
   process.on('exit', () => fs.rmSync(copy, { recursive: true, force: true }));
 };

@@ -158,7 +158,8 @@ spec:
       - { key: ".status.phase", operator: In, values: [Running] }
       - { key: ".metadata.ownerReferences.[].kind", operator: In, values: [Job] }
       # A watchdog runs until it is removed. The action refuses to shift traffic behind one that has ended.
-      - { key: ".spec.serviceAccountName", operator: NotIn, values: [watchdog] }
+      # The suite `deploy-tools` runs the command of a canary hook, and ends its pod.
+      - { key: ".spec.serviceAccountName", operator: NotIn, values: [watchdog, canary-rollout] }
   next:
     statusTemplate: |
       {{ $now := Now }}

@@ -59,6 +59,12 @@ export const PORT = {
   flagger: 8181,
   argo: 8390,
   argoHealth: 8391,
+  /** The ports of Argo CD and Flux, if they run. */
+  argoCdRedis: 8400,
+  argoCdRepoServer: 8401,
+  argoCdRepoServerMetrics: 8402,
+  argoCdController: 8403,
+  fluxHealth: 8410,
 } as const;
 
 export const POD_NETWORK = '10.244.0.0/16';
@@ -93,6 +99,8 @@ export const STACK_USERS = [
   'skipper',
   'flagger',
   'argo',
+  'argocd',
+  'flux',
 ] as const;
 export type StackUser = (typeof STACK_USERS)[number];
 

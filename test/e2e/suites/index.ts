@@ -9,6 +9,7 @@ import { commandsSuite } from './commands.ts';
 import { conformanceSuite } from './conformance.ts';
 import { controllersSuite } from './controllers/index.ts';
 import { crashSuite } from './crash.ts';
+import { deployToolsSuite } from './deploy-tools/index.ts';
 import { edgeRoutersSuite } from './edge-routers/index.ts';
 import { endpointsSuite } from './endpoints.ts';
 import { examplesSuite } from './examples.ts';
@@ -114,6 +115,7 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   manifestsSuite,
   wholeReleaseSuite,
   historiesSuite,
+  deployToolsSuite,
 ];
 
 /**
