@@ -2880,7 +2880,7 @@ const convertAbortScaleDownDelay = (delay) => {
             Row.changed(delay, 'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.'),
         ];
     const hold = (0,durations/* formatDurationInput */.Y_)(Math.min(MAX_HOLD_MS, delayMs || MAX_HOLD_MS));
-    const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a scheduled \`sweep\` after ${hold}. A manual abort deletes it at once.`;
+    const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a \`sweep\` after ${hold}. A manual abort deletes it at once.`;
     return [Row.changed(delay, text, { 'on-failure': 'hold', hold })];
 };
 const convertPreviewReplicaCount = (count) => {
@@ -4801,8 +4801,8 @@ const convertAllReleases = (migrationSources, request) => {
 
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
-// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 169 modules
-var compose = __webpack_require__(92155);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 165 modules
+var compose = __webpack_require__(82586);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/configure.js
 var configure = __webpack_require__(4645);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/early-warnings.js

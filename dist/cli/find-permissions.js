@@ -1,30 +1,65 @@
-"use strict";const e=require("./index.js"),t=require("./wording.js"),n=require("./print.js"),r=require("./configure.js"),i=require("./files.js");var a=t.K();const o=[`command`,`kubeconfig`,`context`,`config`,`github-token`],s=e=>!o.includes(e),c=[`deployment`,`service`,`route`,`weights`,`interval`,`prometheus`,`scrape`,`metrics`],l=t=>{let n=e=>c.includes(e)?c.indexOf(e):c.length;return e.p.filter(({name:e})=>e in t&&s(e)).sort((e,t)=>n(e.name)-n(t.name))},u=({name:e,inConfigFile:t},n)=>{let i=n[e]??``,a=/\$\{\{\s*secrets\./.test(i)||e===`prometheus`&&r.p(i);return t&&e!==`image`&&!a},d=e=>{let t=l(e).filter(t=>u(t,e)).map(({name:t,type:n})=>{let r=e[t]??``;return[t,n===`yaml`||n===`boolean`||/^[1-9]\d*$/.test(r)?(0,a.parse)(r):r]});return Object.fromEntries(t)},f=(e,t,n)=>{let r=e.getIn(t);for(let{key:e}of(0,a.isMap)(r)?r.items:[])(0,a.isScalar)(e)&&(e.commentBefore=n[String(e.value)]?.replace(/^/gm,` `)??null)},p=(e,t={},n=/* @__PURE__ */ new Map)=>{let r=Object.fromEntries([...n].map(([e,t])=>[e,d(t.values)])),o={...d(e),...n.size>0&&{services:r}},s=(0,a.parseDocument)(i.l(o));f(s,[],t);for(let[e,t]of n)f(s,[`services`,e],t.comments);return{path:e.config??`.github/canary.yml`,text:s.toString({lineWidth:0})}},m=e=>e.toUpperCase().replaceAll(`-`,`_`),h=e=>l(e).filter(({secret:e})=>e).map(({name:e})=>m(e)),g=e=>l(e).filter(t=>!u(t,e)&&!t.secret&&t.name!==`namespace`).map(({name:e})=>e),_=e=>e.replace(/^(?=.)/gm,` `.repeat(10)),v=e=>{let t=e.filter(({input:e})=>e===`helm`).map(({name:e})=>[e,i.s(`secrets.${e}`)]);return t.length===0?``:`        env:\n${_(i.l(Object.fromEntries(t)))}`},y=(e,t)=>{let n=[];return(t||Object.keys(e).some(e=>e.endsWith(`-login`)))&&n.push(`  id-token: write # cloud authentication
+"use strict";const e=require("./index.js"),t=require("./print.js"),n=require("./wording.js"),r=require("./configure.js"),i=require("./files.js");var a=n.K();const o=[`command`,`kubeconfig`,`context`,`config`,`github-token`],s=e=>!o.includes(e),c=[`deployment`,`service`,`route`,`weights`,`interval`,`prometheus`,`scrape`,`metrics`],l=t=>{let n=e=>c.includes(e)?c.indexOf(e):c.length;return e.p.filter(({name:e})=>e in t&&s(e)).sort((e,t)=>n(e.name)-n(t.name))},u=e=>e.until===`verdict`,d=({name:e,inConfigFile:t},n)=>{let i=n[e]??``;if(e===`until`&&u(n))return!1;let a=/\$\{\{\s*secrets\./.test(i)||e===`prometheus`&&r.p(i);return t&&e!==`image`&&!a},f=e=>{let t=l(e).filter(t=>d(t,e)).map(({name:t,type:n})=>{let r=e[t]??``;return[t,n===`yaml`||n===`boolean`||/^[1-9]\d*$/.test(r)?(0,a.parse)(r):r]});return Object.fromEntries(t)},p=(e,t,n)=>{let r=e.getIn(t);for(let{key:e}of(0,a.isMap)(r)?r.items:[])(0,a.isScalar)(e)&&(e.commentBefore=n[String(e.value)]?.replace(/^/gm,` `)??null)},m=(e,t={},n=/* @__PURE__ */ new Map)=>{let r=Object.fromEntries([...n].map(([e,t])=>[e,f(t.values)])),o={...f(e),...n.size>0&&{services:r}},s=(0,a.parseDocument)(i.l(o));p(s,[],t);for(let[e,t]of n)p(s,[`services`,e],t.comments);return{path:e.config??`.github/canary.yml`,text:s.toString({lineWidth:0})}},h=e=>e.toUpperCase().replaceAll(`-`,`_`),g=e=>l(e).filter(({secret:e})=>e).map(({name:e})=>h(e)),_=e=>l(e).filter(t=>!d(t,e)&&!t.secret&&t.name!==`namespace`).map(({name:e})=>e),v=e=>e.replace(/^(?=.)/gm,` `.repeat(10)),y=e=>{let t=e.filter(({input:e})=>e===`helm`).map(({name:e})=>[e,i.s(`secrets.${e}`)]);return t.length===0?``:`        env:\n${v(i.l(Object.fromEntries(t)))}`},b=(e,t)=>{let n=[];return(t||Object.keys(e).some(e=>e.endsWith(`-login`)))&&n.push(`  id-token: write # cloud authentication
 `),/\bworkflow\s*:/.test(e.checks??``)&&n.push("  actions: write # workflows in `checks`\n"),e[`deployment-record`]===`true`&&n.push(`  artifact-metadata: write # deployment records
-`),n},b=(e,{name:t,actionRef:n,branch:r,secretReferences:o,loginSteps:s=[],imageSteps:c=[],extraInputs:d,comment:f})=>{let{config:p}=e,h=t??e.deployment?.split(`,`)[0],g=s.length>0,b=l(e).filter(t=>!u(t,e)).map(({name:t,secret:n})=>[t,n?i.s(`secrets.${m(t)}`):e[t]]),x={...Object.fromEntries(b),...p!==void 0&&p!==`.github/canary.yml`&&{config:p},...d,...!g&&{kubeconfig:i.s(`secrets.KUBECONFIG`)}},S=[...c,...s].map(e=>(0,a.stringify)([e],{lineWidth:0}));f!==void 0&&S.push(`${f.replace(/^/gm,`# `)}\n`);let C=`name: release ${h}
-on:
-  push:
-    branches: [${JSON.stringify(r)}]
-  workflow_dispatch:
-
-permissions:
+`),n},x=(e,{name:t})=>t??e.deployment?.split(`,`)[0],S=(e,{loginSteps:t=[],extraInputs:n})=>{let{config:r}=e,a=l(e).filter(t=>!d(t,e)).map(({name:t,secret:n})=>[t,n?i.s(`secrets.${h(t)}`):e[t]]);return{...Object.fromEntries(a),...r!==void 0&&r!==`.github/canary.yml`&&{config:r},...n,...t.length===0&&{kubeconfig:i.s(`secrets.KUBECONFIG`)}}},C=(e,{actionRef:t,secretReferences:n,loginSteps:r=[],imageSteps:o=[],comment:s},c=[])=>{let l=[...o,...r].map(e=>(0,a.stringify)([e],{lineWidth:0}));return s!==void 0&&l.push(`${s.replace(/^/gm,`# `)}\n`),`    runs-on: ubuntu-latest
+    steps:
+      - uses: ${i.t}
+        with:
+          persist-credentials: false
+${l.join(``).replace(/^(?=.)/gm,` `.repeat(6))}      - uses: ${[t,...c].join(`
+        `)}
+${y(n)}        with:
+${v(i.l(e))}`},w=(e,{loginSteps:t=[]})=>`permissions:
   contents: read
   pull-requests: write # the report, as a comment
   statuses: write # the commit status
-${y(e,g).join(``)}
+${b(e,t.length>0).join(``)}`,T=(e,t)=>{let n=x(e,t),r=S(e,t),i=u(e)?`${C(r,t,[`id: canary`])}      # Stable has not changed yet. Replace this script with your commit of the new version, or your deploy command.
+      # A push needs \`contents: write\` and \`persist-credentials: true\` above. See docs/guides/gitops.md.
+      - name: deploy
+        if: contains(fromJSON('["passed", "unchanged"]'), steps.canary.outputs.status)
+        run: |
+          echo "::error::Nothing was deployed. Replace the deploy step of this workflow with your own"
+          exit 1
+`:C(r,t),a=`name: release ${n}
+on:
+  push:
+    branches: [${JSON.stringify(t.branch)}]
+  workflow_dispatch:
+
+${w(e,t)}
 # One release at a time. A new push waits instead of cancelling the running one.
 concurrency:
-  group: release-${h}
+  group: release-${n}
   cancel-in-progress: false
 
 jobs:
   release:
     # needs: build # your job that pushes the image
-    runs-on: ubuntu-latest
-    steps:
-      - uses: ${i.t}
-        with:
-          persist-credentials: false
-${S.join(``).replace(/^(?=.)/gm,` `.repeat(6))}      - uses: ${n}
-${v(o)}        with:
-${_(i.l(x))}`;return{path:`.github/workflows/release-${h}.yml`,text:C}},x=e=>(e.config??`.github/canary.yml`).replace(/(\.ya?ml)?$/,`-rbac.yml`),S=e=>x(e).replace(/rbac\.yml$/,`values.yml`),C=async({run:t},{files:n,namespace:r})=>{let i=await n.loadSource(r);if(i.ok){let{migrations:t,chart:n}=i.value;return e.u({...i.value,migrations:[...t,...n?.hooks??[]]})}let a=i.problem[0]?.message,o=n.getHelmClient(r);if(o?.ok){let r=await o.value.readHistory(),i=r.ok?r.value.findLast(({wasLive:e})=>e):void 0,s=i&&await n.readRevision(o.value,i.number);if(s?.ok)return t.log.warning(`${a}. The Role covers the installed release instead, without its hooks`),e.u({digest:``,objects:s.value.objects,migrations:[]})}return t.log.warning(`${a}. The kinds in the Role are therefore a guess. \`rbac\` prints it again`),i},w=async({run:e},r,{objects:i})=>{let a={...r,wholeRelease:r.files,stable:null,deployments:[],services:[]},o=await n.k(a,i);if(!o.ok)return[];let s=[],c=[];for(let{kind:e,name:n,namespace:a}of i.flatMap(e=>o.value(e)??[]))e===t.wt.kind&&n===r.namespace?s.push({group:``,resource:t.wt.plural,resourceName:n,verbs:[`get`],why:`compare the Namespace`}):a===``&&c.push(`${e}/${n}`);return c.length>0&&e.log.warning(`A Role cannot cover ${t.O(c)}. Give the workflow a ClusterRole for them`),s},T=async(e,...t)=>{let[r]=t,i=t,a=[];if(r?.spec.wholeRelease!==void 0){let n=await C(e,r);n.ok&&(a=await w(e,r,n.value)),i=t.map(e=>({...e,files:{...r.files,loadSource:async()=>n}}))}let o=await n.ft(i,n.S);return{permissions:[...o.flatMap(({permissions:e})=>e),...a],watchdogRbacYaml:o.flatMap(({watchdogRbacYaml:e})=>e??[]).join(`---
-`)||null}};Object.defineProperty(exports,"a",{enumerable:!0,get:function(){return S}}),Object.defineProperty(exports,"c",{enumerable:!0,get:function(){return g}}),Object.defineProperty(exports,"i",{enumerable:!0,get:function(){return x}}),Object.defineProperty(exports,"n",{enumerable:!0,get:function(){return p}}),Object.defineProperty(exports,"o",{enumerable:!0,get:function(){return s}}),Object.defineProperty(exports,"r",{enumerable:!0,get:function(){return b}}),Object.defineProperty(exports,"s",{enumerable:!0,get:function(){return h}}),Object.defineProperty(exports,"t",{enumerable:!0,get:function(){return T}});
+${i}`;return{path:`.github/workflows/release-${n}.yml`,text:a}},E=(t,n)=>{let r=x(t,n),a=S(t,n),{image:o,apply:s,until:c,...l}=a,d=C({command:i.s(`inputs.command`),...l},{...n,imageSteps:[],comment:void 0}),f=Object.entries(a).filter(([t])=>!e.S.some(({name:e})=>e===t)),p=C({command:`plan`,...Object.fromEntries(f),"commit-status":`false`},{...n,comment:`A plan pulls no image, so the image need not be built yet.`},[`id: plan`,`continue-on-error: true`]),[m,h]=u(t)?[`abort`,`To undo a deployed version, revert its commit`]:[`abort, rollback`,`rollback undoes the last promoted release`],g=`# Keep the login and the inputs the same as in release-${r}.yml.
+name: control ${r}
+on:
+  pull_request:
+    branches: [${JSON.stringify(n.branch)}]
+  workflow_dispatch:
+    inputs:
+      command:
+        description: abort stops the open rollout. ${h}
+        type: choice
+        default: abort
+        options: [${m}]
+
+${w(t,n)}
+# There is no concurrency group, because an abort must not wait for the release that it stops.
+jobs:
+  command:
+    if: github.event_name == 'workflow_dispatch'
+${d}
+  plan:
+    # Pull requests from forks and from Dependabot get no login, so they skip this job.
+    if: >-
+      github.event.pull_request.head.repo.full_name == github.repository &&
+      github.event.pull_request.user.login != 'dependabot[bot]'
+${p}      # No plan can be made during a rollout, which is no fault of the pull request.
+      - name: fail if the plan was rejected
+        if: steps.plan.outcome == 'failure' && steps.plan.outputs.reason-code != 'lock-held'
+        run: exit 1
+`;return{path:`.github/workflows/control-${r}.yml`,text:g}},D=e=>(e.config??`.github/canary.yml`).replace(/(\.ya?ml)?$/,`-rbac.yml`),O=e=>D(e).replace(/rbac\.yml$/,`values.yml`),k=async({run:t},{files:n,namespace:r})=>{let i=await n.loadSource(r);if(i.ok){let{migrations:t,chart:n}=i.value;return e.u({...i.value,migrations:[...t,...n?.hooks??[]]})}let a=i.problem[0]?.message,o=n.getHelmClient(r);if(o?.ok){let r=await o.value.readHistory(),i=r.ok?r.value.findLast(({wasLive:e})=>e):void 0,s=i&&await n.readRevision(o.value,i.number);if(s?.ok)return t.log.warning(`${a}. The Role covers the installed release instead, without its hooks`),e.u({digest:``,objects:s.value.objects,migrations:[]})}return t.log.warning(`${a}. The kinds in the Role are therefore a guess. \`rbac\` prints it again`),i},A=async({run:e},r,{objects:i})=>{let a={...r,wholeRelease:r.files,stable:null,deployments:[],services:[]},o=await t.k(a,i);if(!o.ok)return[];let s=[],c=[];for(let{kind:e,name:t,namespace:a}of i.flatMap(e=>o.value(e)??[]))e===n.wt.kind&&t===r.namespace?s.push({group:``,resource:n.wt.plural,resourceName:t,verbs:[`get`],why:`compare the Namespace`}):a===``&&c.push(`${e}/${t}`);return c.length>0&&e.log.warning(`A Role cannot cover ${n.O(c)}. Give the workflow a ClusterRole for them`),s},j=(e,t)=>({...e,spec:{...e.spec,groupDeployments:t.map(({spec:e})=>e.deployment)},findMemberSettings:e=>{let n=t.find(({spec:t})=>t.deployment===e);return n===void 0?null:{...n,adapters:n}}}),M=async(e,...n)=>{let[r]=n;if(r===void 0)throw Error(`a release has at least one Deployment`);let i=n.length===1?r:j(r,n);if(i.spec.wholeRelease===void 0)return t.S(i);let a=await k(e,r),o=a.ok?await A(e,r,a.value):[],s=await t.S({...i,files:{...r.files,loadSource:async()=>a}});return{...s,permissions:[...s.permissions,...o]}};Object.defineProperty(exports,"a",{enumerable:!0,get:function(){return u}}),Object.defineProperty(exports,"c",{enumerable:!0,get:function(){return s}}),Object.defineProperty(exports,"i",{enumerable:!0,get:function(){return T}}),Object.defineProperty(exports,"l",{enumerable:!0,get:function(){return g}}),Object.defineProperty(exports,"n",{enumerable:!0,get:function(){return E}}),Object.defineProperty(exports,"o",{enumerable:!0,get:function(){return D}}),Object.defineProperty(exports,"r",{enumerable:!0,get:function(){return m}}),Object.defineProperty(exports,"s",{enumerable:!0,get:function(){return O}}),Object.defineProperty(exports,"t",{enumerable:!0,get:function(){return M}}),Object.defineProperty(exports,"u",{enumerable:!0,get:function(){return _}});
