@@ -1,7 +1,6 @@
 // Describes what a release with `until: verdict` has tested, and what it leaves to the team's own deploy command.
 
-import { isJobOrPod } from '../base/kube/workloads.ts';
-import { getLeadMember, listMembers } from '../base/model/group.ts';
+import { listMembers } from '../base/model/group.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isStableOnOldVersion } from '../base/model/serving.ts';
 import { formatWeight } from '../base/util/format.ts';
@@ -30,14 +29,8 @@ const describeStable = (rollout: Rollout): InlineText => {
   return inlineText`${boldText(inlineText`Stable has not changed.`)} It runs ${formatOldAndNewVersion(rollout.plan).oldVersion}, and has all traffic again.`;
 };
 
-export const describePassedCanary = (rollout: Rollout): readonly InlineText[] => {
-  const lines = [
-    ...listMembers(rollout).map(describeTestedVersion),
-    describeStable(rollout),
-    inlineText`Your own deploy command updates stable. ${boldText(inlineText`That update is not analysed.`)}`,
-  ];
-  const migrations = getLeadMember(rollout).plan.target.wholeRelease?.migrations ?? [];
-  if (migrations.some(({ ref, when }) => when === 'before' && isJobOrPod(ref)))
-    lines.push(inlineText`The migrations have run, and are not undone. Your deploy command may run them again.`);
-  return lines;
-};
+export const describePassedCanary = (rollout: Rollout): readonly InlineText[] => [
+  ...listMembers(rollout).map(describeTestedVersion),
+  describeStable(rollout),
+  inlineText`Your own deploy command updates stable. ${boldText(inlineText`That update is not analysed.`)}`,
+];
