@@ -124,3 +124,24 @@ test('a change that the tool must make by replacing a worker does not block the 
     expectStatus(await team.deploy(objects), 'rejected', 'refused-by-cluster', 1);
     expectStatus(await team.deploy(objects, VERDICT), 'passed', 'canary-passed', 0);
   }));
+
+test('with two Helm releases, a new Secret goes to the one that uses it, or gets a warning', () =>
+  inGroupShop('apply', async (team) => {
+    for (const name of ['web', 'api'])
+      editObject(team, team.object('Deployment', name), ({ metadata }) =>
+        Object.assign(metadata.annotations ?? {}, HELM_RELEASE, { 'meta.helm.sh/release-name': name }),
+      );
+    const api = buildDeploymentManifest('api', '2', { container: { envFrom: [{ secretRef: { name: 'mail' } }] } });
+    const others = buildGroupRelease('2').filter(
+      ({ kind, metadata }) => kind !== 'Deployment' || metadata.name !== 'api',
+    );
+    const release = await team.deploy([...others, api, buildSecret('mail'), buildSecret('unused')], VERDICT);
+    const readOwner = (name: string) =>
+      team.cluster.get('v1', 'Secret', 'shop', name)?.metadata.annotations?.['meta.helm.sh/release-name'];
+
+    expectStatus(release, 'passed', 'canary-passed', 0);
+    expect(['mail', 'unused'].map(readOwner)).toEqual(['api', undefined]);
+    expect(release.result.warnings.filter((text) => text.includes('--take-ownership'))).toEqual([
+      expect.stringContaining('unused'),
+    ]);
+  }));

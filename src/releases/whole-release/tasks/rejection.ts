@@ -181,7 +181,7 @@ const removeNewObjects = async (context: TaskContext, earlyRefs: readonly Object
   let text = `These new objects stay, because they may hold data or be in use: ${formatObjectNames(keptRefs)}. `;
   if (keptRefs.length === 0) text = '';
   if (undeleted.length > 0) text += `Could not delete ${formatObjectNames(undeleted)}. `;
-  if (context.hasPassed) return { kind: 'done', note: `${text}Your deploy command adopts them` };
+  if (context.hasPassed) return { kind: 'done', note: `${text}They are left to your deploy command` };
   text += 'The next release adopts them. If nothing needs them, this removes them with their data:';
   return { kind: 'done', note: `${text}\n${formatDeleteCommands(remainingRefs.toReversed())}` };
 };
