@@ -112,7 +112,9 @@ const selectCanaries = async (
   if (names.length > 1) {
     const deployments = names.flatMap((name) => released.filter(({ metadata }) => metadata.name === name));
     if (deployments.length === names.length) return ok({ deployments, guesses: [] });
-    return problem('Several Deployments must all be running, and belong to one Helm release or one --apply');
+    return problem(
+      'Several Deployments must all be running, and be in one chart or set of manifests. Name it with --apply, --chart or --helm',
+    );
   }
   const others = released.filter(({ metadata }) => metadata.name !== chosen.metadata.name);
   const list = await cluster.list(createListRef(SERVICE, chosen.metadata.namespace ?? ''), cli.run.cancelSignal);

@@ -86,9 +86,10 @@ const discoverDeployTool = async (cli: CliContext, app: RunningApp): Promise<Res
     if (release === null) return problem('--chart and --values need a Deployment that `helm install` created');
     return discoverHelmRelease(cli, app, release);
   }
+  // A copy of the values that another tool gives Helm would go stale, and the canary would run with old config.
+  if (cli.run.inputs.values['until'] === 'verdict' || findGitOpsOwner(app.deployment) !== null) return ok(imageSetup);
   const owner = findManagingTool(app.deployment, POD_TEMPLATE_PATHS);
   if (release === null && owner !== null) {
-    if (findGitOpsOwner(app.deployment) !== null) return ok(imageSetup);
     return fallBack(
       `The Deployment is managed by ${describeManagingTool(owner)}, which may undo a release of only the image.`,
       'See docs/guides/gitops.md for `until: verdict`',
