@@ -104,7 +104,7 @@ jobs:
           name="ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/canary-rollout"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           docker buildx create --use
-          docker buildx build --platform linux/amd64,linux/arm64 --tag "$name:$TAG" --tag "$name:${TAG%%.*}" \
+          docker buildx build --platform linux/amd64,linux/arm64 --tag "$name:$TAG" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
             --metadata-file "$RUNNER_TEMP/image.json" --push .
           digest=$(jq -er '."containerimage.digest"' "$RUNNER_TEMP/image.json")
@@ -120,6 +120,7 @@ jobs:
     timeout-minutes: 10
     permissions:
       contents: write
+      packages: write
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -145,3 +146,11 @@ jobs:
           major="${TAG%%.*}"
           gh api --method PATCH "repos/$GITHUB_REPOSITORY/git/refs/tags/$major" -f sha="$GITHUB_SHA" -F force=true ||
             gh api --method POST "repos/$GITHUB_REPOSITORY/git/refs" -f ref="refs/tags/$major" -f sha="$GITHUB_SHA"
+      - name: move the image's major tag
+        env:
+          GH_TOKEN: ${{ github.token }}
+          TAG: ${{ github.ref_name }}
+          IMAGE: ${{ needs.image.outputs.reference }}
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+          docker buildx imagetools create --tag "${IMAGE%@*}:${TAG%%.*}" "$IMAGE"
