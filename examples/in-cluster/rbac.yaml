@@ -19,9 +19,10 @@ rules:
   - { apiGroups: [""], resources: [pods/log], verbs: [get] }
   - { apiGroups: [""], resources: [events], verbs: [list, create] }
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list] }
+  # Hold stable's size during the rollout
+  - { apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, create, patch, delete] }
+  - { apiGroups: [keda.sh], resources: [scaledobjects], verbs: [get, list, patch] }
   # Pre-flight checks
-  - { apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list] }
-  - { apiGroups: [keda.sh], resources: [scaledobjects], verbs: [list] }
   - { apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list] }
   # Shift traffic
   - { apiGroups: [gateway.networking.k8s.io], resources: [httproutes], verbs: [get, list, patch] }

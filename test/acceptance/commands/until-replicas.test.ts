@@ -128,24 +128,24 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
   );
 
   test(
-    'suggests `until: promotion` for `route: replicas` if Argo CD manages stable',
+    'suggests `until: verdict` for `route: replicas` if Argo CD manages stable',
     inGitOpsShopWithTraffic(async (shop) => {
       const release = await shop.release(REPLICAS_INPUTS);
 
       expectRejected(shop, release, 'owned-by-controller');
-      expect(release.summary).toContain('until: promotion');
+      expect(release.summary).toContain('until: verdict');
     }),
   );
 
   test(
-    'suggests `until: promotion` if stable was updated while the rollout was paused at a weight',
+    'suggests `until: verdict` if stable was updated while the rollout was paused at a weight',
     inGitOpsShopWithTraffic(async (shop) => {
       await shop.release({ ...REPLICAS_INPUTS, until: '50', allow: 'drift' });
       await deployToStable(shop, GOOD_IMAGE);
       const resume = await runCommandJob(shop, 'resume');
 
       expect(resume.outputs['reason-code']).toBe('stable-changed');
-      expect(resume.result.reason).toContain('until: promotion');
+      expect(resume.result.reason).toContain('until: verdict');
     }),
   );
 });

@@ -42,13 +42,13 @@ const joinWarnings = (release: { readonly result: { readonly warnings: readonly 
 
 describe.concurrent('a stable Deployment owned by Argo CD or Helm', () => {
   test(
-    'rejects a Deployment that Argo CD owns, and suggests `until: promotion` or `allow: drift`',
+    'rejects a Deployment that Argo CD owns, and suggests `until: verdict` or `allow: drift`',
     inShop({ app: ARGO_CD_APP }, async (shop) => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'owned-by-controller');
       expectFinding(release, 'gitops-owns-stable', 'error', 'Argo CD Application shop-prod');
-      expect(release.summary).toMatch(/`until: promotion`.*`allow: drift`/);
+      expect(release.summary).toMatch(/`until: verdict`.*`allow: drift`/);
     }),
   );
 

@@ -8,7 +8,7 @@ with:
 users: ingress/stubapi
 ends: promoted completed
 rules: [flux-v1-managed, preset-auto-selected, router-end-of-life]
-shows: [Flux 1, "until: promotion"]
+shows: [Flux 1, "until: verdict"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,4 +1,4 @@
-scenario: "a manifest for a Deployment managed by Argo CD is rejected, and the error suggests `until: promotion`"
+scenario: "a manifest for a Deployment managed by Argo CD is rejected, and the error suggests `until: verdict`"
 source: AdrianTuci1/dental-chart, .github/workflows/deploy-k8s.yml
 with:
   deployment: web
@@ -32,7 +32,7 @@ files:
                 secretKeyRef: {name: web, key: key}
 ends: rejected owned-by-controller
 rules: [gitops-owns-stable, router-end-of-life]
-shows: ["until: promotion", Argo CD]
+shows: ["until: verdict", Argo CD]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -3,7 +3,7 @@ source: controllerutil.SetOwnerReference of controller-runtime
 base: [deployment, service, httproute]
 ends: rejected owned-by-controller
 rules: [owner-reference]
-shows: [App benefits, "until: promotion", "allow: drift"]
+shows: [App benefits, "until: verdict", "allow: drift"]
 ---
 kind: Deployment
 metadata:
