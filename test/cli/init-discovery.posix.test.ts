@@ -97,6 +97,16 @@ describe('init for a Helm release', () => {
   );
 
   test(
+    'with --until verdict, init tests the image instead of a copy of the values',
+    inEmptyCluster(async (shop) => {
+      const { init, readSteps } = openHelmRepository(shop, { 'Chart.yaml': CHART });
+
+      expect(await init({ ...WEB, until: 'verdict' })).toMatchObject({ code: 0 });
+      expect(readSteps('web').at(-2)?.with).toMatchObject({ image: `registry.example/web:${SHA}`, until: 'verdict' });
+    }),
+  );
+
+  test(
     "init does not adopt another environment's values that match by chance",
     inEmptyCluster(async (shop) => {
       const { init, read } = openHelmRepository(shop, {

@@ -113,7 +113,7 @@ const selectCanaries = async (
     const deployments = names.flatMap((name) => released.filter(({ metadata }) => metadata.name === name));
     if (deployments.length === names.length) return ok({ deployments, guesses: [] });
     return problem(
-      'Several Deployments must all be running, and be in one chart or set of manifests. Name it with --apply, --chart or --helm',
+      'Several Deployments must all be running, and belong to one Helm release or one --apply. If another tool deploys them, render its manifests and pass them with --apply',
     );
   }
   const others = released.filter(({ metadata }) => metadata.name !== chosen.metadata.name);

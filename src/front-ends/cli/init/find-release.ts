@@ -126,7 +126,8 @@ export const discoverReleaseSetup = async (
   if (apply !== undefined) return ok(await setUpGivenManifests(cli, app, apply));
 
   // Without a terminal, the only answer would be `--image`, which turns a Helm release into a release of the image.
-  const isFirstImageAssumed = !cli.terminal.isInteractive && findHelmReleaseName(deployment) !== null;
+  const isFirstImageAssumed =
+    !cli.terminal.isInteractive && findHelmReleaseName(deployment) !== null && values['until'] !== 'verdict';
   const appImage = isFirstImageAssumed ? ok(mainImage) : await selectAppImage(cli, deployment);
   if (!appImage.ok) return appImage;
   const needsImage = 'followers' in values || 'canary-deployment' in values || values['until'] === 'promotion';

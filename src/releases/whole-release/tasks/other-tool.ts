@@ -19,26 +19,37 @@ import { findObjectByRef, loadReleaseObjects } from './release-files.ts';
 import type { Task, TaskInput, TaskResult } from './result.ts';
 import { buildTaskKey, type TaskContext, writeWithRetry } from './task.ts';
 
-/** A workload of the rendered manifests that Helm has installed. */
-interface HelmWorkload {
+interface ReleasedWorkload {
   readonly manifest: KubeObject;
-  readonly release: string;
+  /** The Helm release that has installed the workload. Unset for a new one, and if Helm does not deploy it. */
+  readonly release: string | undefined;
+  readonly releaseNamespace: string | undefined;
 }
 
-const readHelmWorkloads = async (context: TaskContext): Promise<TaskInput<readonly HelmWorkload[]>> => {
-  if (context.plan.helm !== undefined) return ok([]);
+const readReleasedWorkloads = async (context: TaskContext): Promise<TaskInput<readonly ReleasedWorkload[]>> => {
+  const { plan, stable } = context;
+  if (plan.helm !== undefined) return ok([]);
   const objects = await loadReleaseObjects(context);
-  if (!objects.ok) return objects;
-  const manifests = objects.value.filter(isRollingWorkloadKind);
-  const liveWorkloads = await readLiveObjectsExcept(context, manifests, []);
-  if (!liveWorkloads.ok) return liveWorkloads;
-  const workloads: HelmWorkload[] = [];
-  for (const { ref, live } of liveWorkloads.value) {
-    const release = getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION);
-    if (release !== undefined)
-      workloads.push({ release, manifest: findObjectByRef(manifests, ref, context.stable.namespace) ?? live });
-  }
-  return ok(workloads);
+  // A sweep has no files, so it goes by the live workloads that the release changes.
+  const manifests = objects.ok ? objects.value : [];
+  const changed = plan.changes.map(({ ref: { apiVersion, kind, name, namespace } }) => ({
+    apiVersion,
+    kind,
+    metadata: { name, namespace },
+  }));
+  const workloads = await readLiveObjectsExcept(
+    context,
+    (objects.ok ? manifests : changed).filter(isRollingWorkloadKind),
+    [],
+  );
+  if (!workloads.ok) return workloads;
+  return ok(
+    workloads.value.map(({ ref, live }) => ({
+      manifest: findObjectByRef(manifests, ref, stable.namespace) ?? live,
+      release: getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION),
+      releaseNamespace: getObjectAnnotation(live, 'meta.helm.sh/release-namespace'),
+    })),
+  );
 };
 
 /** https://helm.sh/docs/chart_best_practices/labels/#standard-labels */
@@ -55,7 +66,8 @@ const mountsClaim = (workload: KubeObject, { kind, metadata }: KubeObject): bool
  * Rendered manifests do not name their Helm release, and a Helmfile can have several. The object's label or the
  * workloads that use it narrow them down. If that guess is wrong, Helm refuses the object, as it would without one.
  */
-const listPossibleReleases = (object: KubeObject, workloads: readonly HelmWorkload[]): readonly string[] => {
+const listPossibleReleases = (object: KubeObject, allWorkloads: readonly ReleasedWorkload[]): readonly string[] => {
+  const workloads = allWorkloads.filter(({ release }) => release !== undefined);
   if (workloads.length === 0) return [];
   const instance = readInstanceLabel(object);
   const labelled = workloads.filter(
@@ -63,7 +75,7 @@ const listPossibleReleases = (object: KubeObject, workloads: readonly HelmWorklo
   );
   if (instance !== undefined && labelled.length === 0) return [instance];
   const users = labelled.filter(({ manifest }) => refersToObject(manifest, object) || mountsClaim(manifest, object));
-  return [...new Set((users.length > 0 ? users : labelled).map(({ release }) => release))];
+  return [...new Set((users.length > 0 ? users : labelled).flatMap(({ release }) => release ?? []))];
 };
 
 /** The other tool would never remove the action's annotations, so a later run would take the object for a leftover. */
@@ -71,21 +83,19 @@ const leaveObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
   let releases: readonly string[] = [];
   const result = await writeWithRetry(context, ref, async (live) => {
     if (live === null || readCreatingRolloutId(live) !== context.rolloutId) return null;
-    const workloads = await readHelmWorkloads(context);
+    const workloads = await readReleasedWorkloads(context);
     if (!workloads.ok) return workloads.problem;
     releases = listPossibleReleases(live, workloads.value);
     const [release] = releases;
+    const { releaseNamespace = context.stable.namespace } =
+      workloads.value.find((workload) => workload.release === release) ?? {};
     let next = withoutAnnotationKeys(withCreatedByAnnotation(live, null), [WRITTEN_FIELDS_ANNOTATION]);
     if (release !== undefined && releases.length === 1)
-      next = withHelmReleaseMetadata(
-        withoutAnnotationKeys(next, [LAST_APPLIED_ANNOTATION]),
-        release,
-        context.stable.namespace,
-      );
+      next = withHelmReleaseMetadata(withoutAnnotationKeys(next, [LAST_APPLIED_ANNOTATION]), release, releaseNamespace);
     return buildMergePatchRequest(ref, live, next);
   });
   if (result.kind !== 'done' || releases.length < 2) return result;
-  const note = `Helm will refuse ${formatObjectName(ref)}, because the manifests do not show which release it belongs to. Deploy it with \`--take-ownership\`, and give new objects the label app.kubernetes.io/instance`;
+  const note = `Helm will refuse ${formatObjectName(ref)}, because the manifests do not show which release it belongs to. Deploy it with \`--take-ownership\`, and label new objects with \`app.kubernetes.io/instance: RELEASE\``;
   return { kind: 'done', note };
 };
 
