@@ -10,12 +10,12 @@ import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
 import type { Reason } from '../base/model/reason.ts';
-import type { Rollout, StepMetric, Wait } from '../base/model/rollout.ts';
+import type { Rollout, StepMetric } from '../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import type { PresetFailureCause } from '../base/model/signals.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../base/util/units.ts';
+import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
 import { findCanaryStartError, formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { formatTruncatedNameList } from './clusters.ts';
 import { describeControllerStatus } from './controllers/describe.ts';
@@ -40,7 +40,6 @@ import {
   findMostUrgentWait,
   formatPausedBy,
   formatSubjectName,
-  getApprovalDeadline,
   getLastKnownWeight,
   getLatestStepRecord,
   getNewVersionWeight,
@@ -51,6 +50,7 @@ import {
   wasRolloutAborted,
 } from './subject.ts';
 import { formatOldAndNewVersion, formatRollbackTarget, hasStableOldVersion, isStableOnNewVersion } from './versions.ts';
+import { areAllMetricsPassing, describeHoldReason, formatStepPosition } from './waits.ts';
 
 /**
  * Describes at which weight and after how long a release by Flagger or Argo Rollouts ended. Returns an empty string if
@@ -155,9 +155,6 @@ const formatDeploymentNameFromPlan = ({ target, run }: Plan): InlineText =>
 const formatReasonClause = (reason: Reason, now: Ms): InlineText =>
   linkWorkflowRuns(reason.text.replace(/\.$/, ''), now);
 
-const formatStepPosition = (rollout: Rollout): string =>
-  `step ${Math.max(1, rollout.step + 1)} of ${Math.max(rollout.plan.steps.length, rollout.step + 1)}`;
-
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { newVersion }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
@@ -224,26 +221,6 @@ const describeCanaryHealth = (rollout: Rollout): string => {
   if (rollout.checks.load?.answeredAt != null && metrics.every(isMetricUnanalysed)) return 'healthy under load so far';
   if (rollout.plan.metrics.length === 0 && !rollout.plan.analysis.logs) return 'its pods are ready';
   return metrics.every(isMetricUnanalysed) ? 'waiting for metrics' : 'healthy so far';
-};
-
-const describeHoldReason = (rollout: Rollout, wait: Wait, weight: BasisPoints, now: Ms): InlineText => {
-  switch (wait.kind) {
-    case 'no-data':
-      return inlineText`held at ${formatWeight(weight)}: no data for ${inlineCode(wait.metric)} from the canary for ${formatDuration(now - wait.since)}`;
-    case 'evidence':
-      return inlineText`held at ${formatWeight(weight)}: ${toHeadlineClause(wait.why, now)}`;
-    case 'paused':
-      return inlineText`paused at ${formatWeight(weight)} ${formatPausedBy(wait.by)} · rolls back at ${formatUtcTimeToMinute(getPauseDeadline(rollout, wait.since), now)} unless resumed · ${formatStepPosition(rollout)}`;
-    case 'approval':
-      return inlineText`waiting for approval at ${formatWeight(weight)}${areAllMetricsPassing(rollout) ? ', healthy so far' : ''} · rolls back at ${formatUtcTimeToMinute(getApprovalDeadline(rollout, wait.since), now)} unless approved · ${formatStepPosition(rollout)}`;
-  }
-};
-
-/** Returns true if the current step has metrics, and all of them have enough data and pass. */
-const areAllMetricsPassing = (rollout: Rollout): boolean => {
-  const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
-  const isAnalysed = rollout.control.waits.every(({ kind }) => kind === 'approval' || kind === 'paused');
-  return isAnalysed && metrics.length > 0 && metrics.every(({ verdict }) => verdict === 'pass');
 };
 
 const describeCanaryShare = (rollout: Rollout): InlineText => {

@@ -1,6 +1,5 @@
 import { describeCheckKind } from '../../../base/model/checks.ts';
 import type { RolloutCommand } from '../../../base/model/command.ts';
-import { isWaitingForGroup } from '../../../base/model/group.ts';
 import type { JournalEntry } from '../../../base/model/journal.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
@@ -15,10 +14,11 @@ import { describeCheckStatusChange } from './describe-checks.ts';
 import { describeAllMetrics, describeMetricState } from './describe-metrics.ts';
 import { describeNewCanaryStartError } from './describe-pods.ts';
 import { describeStageStart, isStageLoggedAtDebugLevel } from './describe-stages.ts';
+import { describeConfirmedWeight, describeNewWaitsForMetricData } from './describe-waits.ts';
 import { isDrainConfirmed } from './drain.ts';
+import { createLogEntry, joinSentences } from './log-entry.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
 import { recordRolloutEvent } from './record.ts';
-import { findStageDefinition } from './stage.ts';
 import { hasStepPassedWithoutData } from './steps.ts';
 import { isAwaitingApproval } from './waiting.ts';
 
@@ -43,68 +43,6 @@ export const buildEventLogEntries = (
   ...describeEnteredStage(before, event, after),
   ...describeRolloutEnd(before, event, after),
 ];
-
-const getLogGroupTitle = (rollout: Rollout): string => {
-  switch (rollout.phase) {
-    case 'preparing':
-      return 'Prepare';
-    case 'progressing': {
-      const step = rollout.plan.steps[rollout.step];
-      return `Step ${rollout.step + 1}/${rollout.plan.steps.length}: ${formatWeight(step?.weight ?? 0)}`;
-    }
-    case 'promoting':
-    case 'promoted':
-      return 'Promote';
-    case 'passing':
-    case 'passed':
-      return 'Remove the canary';
-    case 'rolling-back':
-    case 'rolled-back':
-      return 'Roll back';
-    case 'halted':
-    case 'left':
-      return 'Result';
-  }
-};
-
-const createLogEntry = (
-  rollout: Rollout,
-  at: Ms,
-  text: string,
-  level: JournalEntry['level'] = 'info',
-): JournalEntry => ({ at, group: getLogGroupTitle(rollout), level, text });
-
-const joinSentences = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('. ');
-
-// --- heartbeat ----------------------------------------------------------------
-
-/** States the desired weight as a fact only while the router confirms it. */
-const describeConfirmedWeight = ({ traffic: { desired, verified }, observation }: Rollout): string => {
-  const confirmed = verified?.canary ?? 0;
-  if (confirmed === desired.canary && observation?.hasDesiredTraffic !== false) return `at ${formatWeight(confirmed)}`;
-  return `last confirmed at ${formatWeight(confirmed)} (target ${formatWeight(desired.canary)})`;
-};
-
-/** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
-export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
-  const subject = isControlDeployed(rollout.analysis) ? "Old version in the canary's place" : 'Canary';
-  const weight = `${subject} ${describeConfirmedWeight(rollout)}`;
-  const metrics = hasStageFlag(rollout.stage, 'logsMetricsInHeartbeat') ? describeAllMetrics(rollout, now) : '';
-  return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
-};
-
-const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
-  const { stage, plan, step } = rollout;
-  const { paused } = rollout.control;
-  if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
-  if (isAwaitingApproval(rollout)) return 'waiting for approval';
-  if (isWaitingForGroup(rollout)) return 'waiting for the other Deployments';
-  const intervalMs = plan.steps[step]?.intervalMs ?? 0;
-  if (hasStageFlag(stage, 'holdsStep') && stage.heldMs < intervalMs)
-    return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;
-  if (rollout.control.waits.length > 0) return 'waiting for more data';
-  return `waiting for ${findStageDefinition(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
-};
 
 // --- analysis -----------------------------------------------------------------
 
@@ -147,13 +85,6 @@ const describeNewSuspectMetric = (before: Rollout, { verdict, dryRunFailure, nam
   const isStableAlone = hasStageFlag(before.stage, 'isTrafficReturn') && before.traffic.desired.canary === 0;
   return `${isStableAlone ? 'Keeping the canary running' : 'Holding the weight'}. ${name}: ${verdict.explanation}`;
 };
-
-/** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */
-const describeNewWaitsForMetricData = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] =>
-  after.control.waits
-    .filter((wait) => wait.kind === 'no-data')
-    .filter(({ metric }) => !before.control.waits.some((wait) => wait.kind === 'no-data' && wait.metric === metric))
-    .map(({ why }) => createLogEntry(after, event.now, `Waiting for metrics (${why})`, 'warning'));
 
 const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (before.analysis.disruptions?.length !== after.analysis.disruptions?.length) return [];

@@ -3,7 +3,8 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { buildEventLogEntries, buildHeartbeatEntry } from '../machine/describe.ts';
+import { buildEventLogEntries } from '../machine/describe.ts';
+import { buildHeartbeatEntry } from '../machine/describe-waits.ts';
 import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
-import { buildHeartbeatEntry } from '../../../../../src/core/rollout/machine/describe.ts';
+import { buildHeartbeatEntry } from '../../../../../src/core/rollout/machine/describe-waits.ts';
 import { buildTestRollout } from '../../../../fakes/rollout.ts';
 
 const describeHeartbeat = (wanted: number, verified: number | null): string => {
