@@ -1,25 +1,16 @@
 // Assembles the pull request comment and the job summary.
 
 import { getNextStepForReason } from '../base/findings/advice-by-reason.ts';
-import { getLeadMember } from '../base/model/group.ts';
-import type { JournalEntry } from '../base/model/journal.ts';
-import type { PodNote } from '../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
-import type { PodDiagnostics } from '../base/model/pod-diagnostics.ts';
 import type { ReasonCode } from '../base/model/reason.ts';
-import type { Rollout } from '../base/model/rollout.ts';
 import type { Ms } from '../base/util/units.ts';
-import { hasHaltedAfterCleanup } from '../core/rollout/status.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { buildChartSection } from './chart/section.ts';
-import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
-import { buildConfigChangesSection } from './config-changes.ts';
 import {
   buildExternalControllerAnalysisSection,
   buildExternalControllerReportSections,
 } from './controllers/sections.ts';
 import {
-  buildAnalysisDetailsSection,
   buildEventLogSection,
   buildPodLogsSection,
   buildPreflightNotesSection,
@@ -34,8 +25,6 @@ import {
   SUMMARY_SIZE_LIMIT,
 } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import { buildGroupStatusSection, buildOtherMemberSections } from './group.ts';
-import { renderAutoscalerNoteForPausedRollout, renderHaltedRolloutAdvice, renderLastObservedState } from './halted.ts';
 import { buildReportHeadline, renderHeadlineMarkdown } from './headline.ts';
 import {
   boldText,
@@ -49,25 +38,16 @@ import {
 import { buildOtherClusterSection, type OtherClusterReport } from './other-cluster.ts';
 import { buildRolloutOverviewSections } from './overview.ts';
 import { buildPlanReportSections } from './plan.ts';
-import { buildPodDiagnosticsSections } from './pod-diagnostics.ts';
-import { renderPreviewInstructions } from './preview.ts';
+import { buildPodDiagnosticsSections, renderPodResourceUsage } from './pod-diagnostics.ts';
 import { buildFindingSections, buildRejectionSections } from './rejected.ts';
-import { buildResponseBreakdownSection } from './responses.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
+import { buildRolloutSections, type RolloutReportOptions } from './rollout-sections.ts';
 import { buildSearchScopeSection } from './searched.ts';
-import { renderDryRunResults, renderRolloutNameAndVersionsLine, renderRolloutStatusParagraphs } from './sections.ts';
 import { findReportedRollout, type ReportSubject } from './subject.ts';
-import { renderStepTable } from './table.ts';
 import { NOTHING_TESTED_NOTE } from './until-verdict.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
-import { buildCheckWorkflowsSection, describeRunningChecks } from './workflows.ts';
 
-export interface ReportOptions {
-  readonly now: Ms;
-  readonly journal: readonly JournalEntry[];
-  readonly pods: readonly PodNote[];
-  /** True if pod log lines may be shown in this report. */
-  readonly showsPodLogs: boolean;
+export interface ReportOptions extends RolloutReportOptions {
   /** The cluster name that this run was given, if any. An existing rollout uses its own saved name instead. */
   readonly cluster?: string | null;
   /** The base URL of the action's files, for links to the manual. Unset if it is unknown. */
@@ -85,10 +65,14 @@ export const renderPullRequestComment = (subject: ReportSubject, options: Report
 
 /**
  * Renders the job summary and the report file, in at most 900,000 bytes. They have the text of the pull request
- * comment, with its details expanded.
+ * comment. Only a rollout's details are collapsed, because a plan or a rejection is read for its details.
  */
 export const renderJobSummary = (subject: ReportSubject, options: ReportOptions): string =>
-  renderReportDocument(buildDocumentWithCharts(subject, options), 'unfolded', SUMMARY_SIZE_LIMIT);
+  renderReportDocument(
+    buildDocumentWithCharts(subject, options),
+    findReportedRollout(subject) === null ? 'unfolded' : 'folded',
+    SUMMARY_SIZE_LIMIT,
+  );
 
 /** Builds the report for readers that cannot draw Mermaid, such as a terminal. */
 export const buildReportDocument = (subject: ReportSubject, options: ReportOptions): ReportDocument => {
@@ -131,6 +115,7 @@ const buildReportSections = (subject: ReportSubject, options: ReportOptions): re
       buildChartSection(rollout, options.now),
       buildCommandAuditSection(rollout),
       buildPodLogsSection(options.pods, options.showsPodLogs),
+      buildReportSection(inlineText`Resource usage`, [renderPodResourceUsage(diagnostics)]),
       buildPreflightNotesSection(rollout),
       buildExternalControllerAnalysisSection(rollout),
       buildEventLogSection(options.journal),
@@ -170,43 +155,4 @@ const buildFirstReleaseSections = (
   ...buildFindingSections(findings),
   buildPodLogsSection(pods, showsPodLogs, 'Pod'),
   role === null ? null : buildReportSection(inlineText`RBAC permissions`, [toMarkdownCodeBlock(role, 'yaml')]),
-];
-
-const buildRolloutSections = (
-  rollout: Rollout,
-  options: ReportOptions,
-  diagnostics: PodDiagnostics | undefined,
-): readonly (ReportSection | null)[] => [
-  buildGroupStatusSection(rollout),
-  buildReportSection(null, [renderRolloutNameAndVersionsLine(rollout, options.now)]),
-  buildReportSection(null, renderRolloutStatusParagraphs(rollout, options.now)),
-  buildResponseBreakdownSection(rollout),
-  ...buildPodDiagnosticsSections(rollout, diagnostics, options.showsPodLogs),
-  buildReportSection(null, [renderPreviewInstructions(rollout)]),
-  buildReportSection(null, describeRunningChecks(rollout)),
-  buildReportSection(null, [
-    ...renderPausedRolloutNextSteps(rollout),
-    renderAutoscalerNoteForPausedRollout(rollout),
-    rollout.phase === 'halted' && !hasHaltedAfterCleanup(rollout) ? renderLastObservedState(rollout) : null,
-    ...renderHaltedRolloutAdvice(rollout),
-  ]),
-  buildReportSection(null, renderDryRunResults(rollout)),
-  // A rollout that ended before its first step has no step table.
-  buildReportSection(null, [
-    rollout.record.steps.length === 0 && rollout.record.finishedAt !== null
-      ? null
-      : renderStepTable(rollout, options.now),
-    renderControlCommandsHint(rollout),
-  ]),
-  buildConfigChangesSection(rollout),
-  buildHelmOrApplyChangesSection(getLeadMember(rollout).plan.target.wholeRelease),
-  buildWarningsSection(rollout.record.warnings),
-  buildChartSection(rollout, options.now),
-  ...buildOtherMemberSections(rollout, options.now),
-  buildCommandAuditSection(rollout),
-  buildPodLogsSection(options.pods, options.showsPodLogs),
-  buildCheckWorkflowsSection(rollout),
-  buildPreflightNotesSection(rollout),
-  buildAnalysisDetailsSection(rollout),
-  buildEventLogSection(options.journal),
 ];

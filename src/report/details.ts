@@ -5,6 +5,7 @@ import { withRuleId } from '../base/findings/finding.ts';
 import { listPreviewObjectRefs } from '../base/kube/preview-objects.ts';
 import { formatObjectRef } from '../base/kube/refs.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
+import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { PodNote } from '../base/model/outcome.ts';
 import type { PlannedAnalysis } from '../base/model/plan.ts';
@@ -88,11 +89,17 @@ export const renderMetricDetails = (rollout: Rollout): readonly (string | null)[
   return [
     metrics.some(isPromqlMetric) ? formatGraphTimeRangeHint(rollout) : null,
     ...metrics.flatMap((spec) => [
-      toMarkdown(describeMetricSettings(spec, analysis)),
+      toMarkdown(inlineText`${formatMetricHeading(metrics, spec.name)}: ${describeMetricSettings(spec, analysis)}`),
       ...renderQueryCodeBlocks(spec, target),
       renderMetricResultsByStep(rollout, spec),
     ]),
   ];
+};
+
+/** Scripts need the name that a built-in metric has in the outputs. */
+const formatMetricHeading = (specs: readonly MetricSpec[], name: string): InlineText => {
+  const title = getMetricTitle(specs, name);
+  return title === name ? inlineCode(name) : inlineText`${title} (${inlineCode(name)} in the outputs)`;
 };
 
 /** The report gives a time range to graph, because an instant query finds nothing once the canary is deleted. */
@@ -142,7 +149,7 @@ const describeMetricSettings = (spec: MetricSpec, analysis: PlannedAnalysis): In
     spec.failedChecks === null
       ? `${spec.failureLimit} failed measurements tolerated`
       : `rolled back at failed check ${spec.failedChecks}`;
-  return inlineText`${inlineCode(spec.name)}: ${limits.join(', ')}, measured every ${formatDuration(spec.intervalMs)}, ${toleranceText}${noData}${dryRunNote}`;
+  return inlineText`${limits.join(', ')}, measured every ${formatDuration(spec.intervalMs)}, ${toleranceText}${noData}${dryRunNote}`;
 };
 
 /**
@@ -152,7 +159,7 @@ const describeMetricSettings = (spec: MetricSpec, analysis: PlannedAnalysis): In
 const describeSequentialTestSettings = (spec: EvidenceSpec, analysis: PlannedAnalysis): InlineText => {
   const { dispersion, tolerance, latencyBounds, history, learnsDispersion } = getMetricCalibration(analysis, spec.name);
   if (spec.kind === 'latency' && spec.form !== undefined)
-    return inlineText`${inlineCode(spec.name)}: the canary's mean latency is compared with stable's. Rollback threshold ${analysis.rollbackOdds}`;
+    return inlineText`the canary's mean latency is compared with stable's. Rollback threshold ${analysis.rollbackOdds}`;
   const comparisonText =
     spec.kind === 'counted'
       ? "the canary's error rate is compared with stable's"
@@ -172,7 +179,7 @@ const describeSequentialTestSettings = (spec: EvidenceSpec, analysis: PlannedAna
   if (dispersion >= 1.05)
     sentences.push(`${burstCause} in bursts, so each counts as 1/${Number(dispersion.toPrecision(2))}`);
   if (learnsDispersion === true) sentences.push('The burst size is estimated during the rollout');
-  return inlineText`${inlineCode(spec.name)}: ${joinInline(
+  return inlineText`${joinInline(
     sentences.map((sentence) => inlineText`${sentence}`),
     '. ',
   )}`;

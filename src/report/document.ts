@@ -1,10 +1,7 @@
 import { withDocsLinks } from './docs-links.ts';
 import { type InlineText, toMarkdown } from './inline.ts';
 
-/**
- * A report as a headline and Markdown sections. Sections with a title are collapsed in a comment and expanded in a job
- * summary.
- */
+/** A report as a headline and Markdown sections. Sections with a title can be collapsed. */
 export interface ReportDocument {
   readonly headline: string;
   readonly sections: readonly ReportSection[];
@@ -18,6 +15,8 @@ export interface ReportSection {
   readonly body: string;
   /** True for charts, which only get the space that the text leaves. */
   readonly isChart?: true;
+  /** True if a collapsible section starts expanded. */
+  readonly isOpen?: boolean;
 }
 
 export interface SizeLimit {
@@ -41,8 +40,10 @@ export const buildReportSection = (
   return body === '' ? null : { title, body };
 };
 
-const renderCollapsedSection = ({ title, body }: ReportSection): string =>
-  title === null ? body : `<details><summary>${toMarkdown(title)}</summary>\n\n${body}\n\n</details>`;
+const renderCollapsedSection = ({ title, body, isOpen }: ReportSection): string =>
+  title === null
+    ? body
+    : `<details${isOpen ? ' open' : ''}><summary>${toMarkdown(title)}</summary>\n\n${body}\n\n</details>`;
 
 const renderExpandedSection = ({ title, body }: ReportSection): string =>
   title === null ? body : `#### ${toMarkdown(title)}\n\n${body}`;

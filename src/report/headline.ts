@@ -4,19 +4,19 @@ import { listMembers } from '../base/model/group.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { findLostAccess } from '../base/model/lost-access.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
-import type { MetricSpec } from '../base/model/metric-spec.ts';
+import { getMetricEntryName, isOnlyPresetMetricOfKind } from '../base/model/metric-label.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
 import type { Reason } from '../base/model/reason.ts';
-import type { Rollout, StepMetric } from '../base/model/rollout.ts';
+import type { Rollout } from '../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import type { PresetFailureCause } from '../base/model/signals.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
-import { findCanaryStartError, formatAllTrafficPhrase } from '../core/rollout/status.ts';
+import { canAnalyseRequests, findCanaryStartError, formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { formatTruncatedNameList } from './clusters.ts';
 import { describeControllerStatus } from './controllers/describe.ts';
 import { truncateWithEllipsis } from './escape.ts';
@@ -38,6 +38,7 @@ import { buildPlanHeadline, selectRiskiestPlan } from './plan-headline.ts';
 import {
   countSkippedSteps,
   findMostUrgentWait,
+  formatMetricName,
   formatPausedBy,
   formatSubjectName,
   getLastKnownWeight,
@@ -45,6 +46,7 @@ import {
   getNewVersionWeight,
   getPauseDeadline,
   getRolloutElapsedMs,
+  isMetricUnanalysed,
   isTrafficConfirmedOnStable,
   type ReportSubject,
   wasRolloutAborted,
@@ -88,10 +90,10 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
       if (reason?.code === 'superseded')
         return inlineText`⏹️ ${name}: ${newVersion} superseded${describeFinalWeightAndDuration(rollout, now)}${cause}`;
       return wasRolloutAborted(rollout)
-        ? inlineText`⏹️ ${name}: ${newVersion} aborted${describeFinalWeightAndDuration(rollout, now)}${cause}`
+        ? inlineText`⏹️ ${name}: ${newVersion} aborted${describeFinalWeightAndDuration(rollout, now)}${formatAbortCause(rollout, now)}`
         : inlineText`🔴 ${name}: ${newVersion} rolled back${describeFinalWeightAndDuration(rollout, now)}${cause}`;
     case 'rolling-back':
-      return inlineText`🔴 ${name}: rolling back ${newVersion}${cause} · waiting for ${title} to shift traffic back`;
+      return inlineText`${getRollingBackIcon(rollout)} ${name}: rolling back ${newVersion}${cause} · waiting for ${title} to shift traffic back`;
     case 'halted':
       return inlineText`⛔ ${name}: ${newVersion} halted: ${toHeadlineClause(reason?.text ?? '', now)}`;
     case 'left':
@@ -166,17 +168,17 @@ const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   if (hasStageFlag(rollout.stage, 'isControl') && rollout.record.finishedAt === null)
     return inlineText`🟠 ${deployment}: comparing ${newVersion} with a fresh pod of ${from}, which serves all users meanwhile`;
   if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.record.finishedAt === null)
-    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${newVersion} is the cause of a finding in ${inlineCode(rollout.analysis.rechecks?.at(-1)?.rollbackReason.metric ?? 'metrics')}`;
+    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${newVersion} is the cause of a finding in ${formatMetricName(rollout.plan, rollout.analysis.rechecks?.at(-1)?.rollbackReason.metric ?? 'metrics')}`;
   switch (rollout.phase) {
     case 'preparing':
       return buildStartingHeadline(rollout, now);
     case 'promoting':
       if (rollout.promotion.isUndoing) {
-        return inlineText`🔴 ${deployment}: rolling back to ${from}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
+        return inlineText`${getRollingBackIcon(rollout)} ${deployment}: rolling back to ${from}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
       }
       return inlineText`🟡 ${deployment}: promoting ${newVersion}: ${describePromotionStage(rollout)}`;
     case 'rolling-back':
-      return inlineText`🔴 ${deployment}: rolling back ${newVersion}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
+      return inlineText`${getRollingBackIcon(rollout)} ${deployment}: rolling back ${newVersion}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
     case 'passing':
       return inlineText`🟡 ${deployment}: ${newVersion} has ended its steps · removing the canary`;
     case 'progressing':
@@ -213,8 +215,6 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${newVersion}, ${describeCanaryHealth(rollout)}${formatConcernsSuffix(listMembers(rollout))} · ${formatStepPosition(rollout)}`;
 };
 
-const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';
-
 /** Describes the canary's health for the headline. It is never called healthy before there is data to support that. */
 const describeCanaryHealth = (rollout: Rollout): string => {
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
@@ -250,14 +250,24 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
  * Formats the rollout's reason for the end of the headline. A failed metric is only named, because its numbers are
  * reported below the headline.
  */
-const formatReasonSuffix = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, now: Ms): InlineText => {
+const formatReasonSuffix = (rollout: Rollout, now: Ms): InlineText => {
+  const { reason, plan } = rollout;
   if (reason === null) return inlineText``;
   if (reason.cause === 'oom-killed') return inlineText`: the canary ran out of memory (OOMKilled)`;
   if (reason.code === 'metric-failed' && reason.metric !== null)
-    return inlineText`: ${describeFailedMetric(plan.metrics, reason.metric, reason.cause)}`;
+    return inlineText`: ${describeFailedMetric(rollout, reason.metric, reason.cause)}`;
   const images = plan.target.images.map(({ image }) => image);
   return inlineText`: ${toHeadlineClause(reason.text, now, images)}`;
 };
+
+/** Follows the word "aborted", which the reason of an `abort` would repeat. */
+const formatAbortCause = (rollout: Rollout, now: Ms): InlineText => {
+  const text = rollout.reason?.text ?? '';
+  if (!text.startsWith('Aborted by ')) return formatReasonSuffix(rollout, now);
+  return inlineText`, ${toHeadlineClause(text.replace('Aborted ', ''), now)}`;
+};
+
+const getRollingBackIcon = (rollout: Rollout): string => (wasRolloutAborted(rollout) ? '🟠' : '🔴');
 
 const describeTrafficDuringRollback = (rollout: Rollout, from: InlineText): InlineText => {
   const outage = summariseStableOutage(rollout);
@@ -277,7 +287,7 @@ const buildRolledBackHeadline = (rollout: Rollout, at: InlineText, now: Ms): Inl
     outage === null && isTrafficConfirmedOnStable(rollout)
       ? inlineText` · all traffic is on ${formatRollbackTarget(rollout)}`
       : impact;
-  return inlineText`⏹️ ${release} aborted ${at}${formatReasonSuffix(rollout, now)}${traffic}`;
+  return inlineText`⏹️ ${release} aborted ${at}${formatAbortCause(rollout, now)}${traffic}`;
 };
 
 const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
@@ -289,7 +299,7 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
     case 'promoted':
       return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${caveats}`;
     case 'passed':
-      return inlineText`🟢 ${deployment}: ${newVersion} passed as a canary, and is ready to deploy · ${durationText}${caveats}`;
+      return inlineText`🟢 ${deployment}: ${newVersion} ${formatNotAnalysedSuffix(rollout) === '' ? 'passed' : 'ran'} as a canary, and is ready to deploy · ${durationText}${caveats}`;
     case 'rolled-back':
       return buildRolledBackHeadline(rollout, describeWeightAndTimeAtRollback(rollout, durationText), now);
     case 'left':
@@ -309,8 +319,10 @@ const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string)
   return inlineText`${share} after ${durationText}`;
 };
 
-/** Flags a release that was promoted without any analysed step, which `on-no-data: ignore` allows. */
-export const formatNotAnalysedSuffix = ({ record, control, checks }: Rollout): string => {
+/** Flags a release that was promoted without any analysed step, as with `skip-analysis` or `on-no-data: ignore`. */
+export const formatNotAnalysedSuffix = (rollout: Rollout): string => {
+  const { record, control, checks } = rollout;
+  if (!canAnalyseRequests(rollout)) return ' · requests not analysed';
   if (checks.load?.answeredAt != null) return '';
   const stepMetrics = record.steps.flatMap(({ metrics }) => metrics);
   return stepMetrics.length > 0 && stepMetrics.every(isMetricUnanalysed) && !control.skipsSteps
@@ -457,15 +469,23 @@ const CAUSE_TEXTS: Readonly<Record<PresetFailureCause, string>> = {
  * Describes a failed metric for the headline. The wording depends on its kind, because slow requests and threshold
  * breaches are not errors.
  */
-const describeFailedMetric = (specs: readonly MetricSpec[], name: string, cause?: PresetFailureCause): InlineText => {
-  if (cause !== undefined) return inlineText`${CAUSE_TEXTS[cause]} (${inlineCode(name)})`;
-  const kind = specs.find((spec) => spec.name === name)?.kind;
-  if (kind === undefined && name === PODS_METRIC_NAME) return inlineText`its pods keep restarting or failing probes`;
+const describeFailedMetric = (
+  { plan, analysis: { pods } }: Rollout,
+  name: string,
+  cause?: PresetFailureCause,
+): InlineText => {
+  const kind = plan.metrics.find((spec) => spec.name === name)?.kind;
+  const hasCrashed = pods !== undefined && pods.canary.restarts > 0;
+  if (kind === undefined && name === PODS_METRIC_NAME)
+    return hasCrashed ? inlineText`its pods keep crashing` : inlineText`its pods keep failing their probes`;
   if (kind === undefined && name === LOGS_METRIC_NAME) return inlineText`it logs more errors than stable`;
-  const loadFailure = kind === undefined ? describeLoadFailure(name) : null;
-  if (loadFailure !== null) return loadFailure;
-  if (kind === 'latency') return inlineText`latency too high (${inlineCode(name)})`;
-  return kind === 'counted'
-    ? inlineText`error rate too high (${inlineCode(name)})`
-    : inlineText`${inlineCode(name)} is outside its threshold`;
+  if (kind === undefined || kind === 'measured')
+    return describeLoadFailure(name) ?? inlineText`${inlineCode(name)} is outside its threshold`;
+
+  let symptom = kind === 'latency' ? 'latency too high' : 'error rate too high';
+  if (cause !== undefined) symptom = CAUSE_TEXTS[cause];
+  const source = isOnlyPresetMetricOfKind(plan.metrics, name)
+    ? ''
+    : inlineText` (${inlineCode(getMetricEntryName(name))})`;
+  return inlineText`${symptom}${source}${hasCrashed && pods.stable.restarts === 0 ? ', and the canary crashed' : ''}`;
 };

@@ -2,6 +2,7 @@
 
 import type { RequestCounts } from '../base/model/evidence.ts';
 import { formatLoadMetricName, formatLoadRequest, LOAD_SIGNALS, type LoadSignal } from '../base/model/load.ts';
+import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatDuration } from '../base/util/format.ts';
@@ -40,7 +41,7 @@ const LOAD_FAILURE_TEXTS: Readonly<Record<LoadSignal, string>> = {
  */
 export const describeLoadFailure = (metric: string): InlineText | null => {
   const signal = LOAD_SIGNALS.find((candidate) => formatLoadMetricName(candidate) === metric);
-  return signal === undefined ? null : inlineText`${LOAD_FAILURE_TEXTS[signal]} (${inlineCode(metric)})`;
+  return signal === undefined ? null : inlineText`${LOAD_FAILURE_TEXTS[signal]}`;
 };
 
 /**
@@ -53,7 +54,7 @@ export const describeLoadResults = ({ checks: { load } }: Rollout): readonly Inl
     if (totals === null || totals.canary.requests === 0) return [];
     const failureWord = { errors: 'failed', latency: 'slow', size: 'too small' }[signal];
     return [
-      inlineText`${boldText(inlineText`${formatLoadMetricName(signal)}`)}: ${formatFailureRates(totals)} ${failureWord}.`,
+      inlineText`${boldText(inlineText`${getMetricTitle([], formatLoadMetricName(signal))}`)}: ${formatFailureRates(totals)} ${failureWord}.`,
     ];
   });
 

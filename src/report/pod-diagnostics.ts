@@ -7,6 +7,7 @@ import { describePodFailures, findPodFailure } from '../core/analysis/pods.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
 import { boldText, type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from './inline.ts';
+import { formatMetricName } from './subject.ts';
 
 const MAX_ERROR_GROUPS_SHOWN = 5;
 
@@ -20,7 +21,7 @@ export const buildPodDiagnosticsSections = (
   canShowLogs: boolean,
 ): readonly (ReportSection | null)[] => [
   buildLogErrorsSection(rollout, diagnostics, canShowLogs),
-  buildPodHealthSection(rollout, diagnostics),
+  buildPodHealthSection(rollout),
 ];
 
 /**
@@ -62,15 +63,11 @@ const formatLogErrorGroup = ({ firstMessage, count, isNew }: LogErrorGroup): str
   return `(${formatCount(count)}×${comparison}) ${truncateWithEllipsis(firstMessage, 1_000)}`;
 };
 
-/**
- * Reports the pods' restarts, readiness and resource usage. Pod failures that caused the rollback are reported
- * elsewhere.
- */
-const buildPodHealthSection = (rollout: Rollout, diagnostics: PodDiagnostics | undefined): ReportSection | null =>
-  buildReportSection(
-    null,
-    [describePodHealthProblems(rollout), describePodResourceUsage(diagnostics)].map((line) => line && toMarkdown(line)),
-  );
+/** Reports the pods' restarts and readiness, unless they are the reason for the rollback. */
+const buildPodHealthSection = (rollout: Rollout): ReportSection | null => {
+  const problems = describePodHealthProblems(rollout);
+  return problems && buildReportSection(null, [toMarkdown(problems)]);
+};
 
 const describePodHealthProblems = ({ analysis: { pods }, plan: { analysis }, reason }: Rollout): InlineText | null => {
   if (pods === undefined || reason?.metric === PODS_METRIC_NAME) return null;
@@ -84,19 +81,24 @@ const describePodHealthProblems = ({ analysis: { pods }, plan: { analysis }, rea
 const formatCpuAndMemory = ({ cpu, memory }: PodResourceUsage): string =>
   `${formatResourceAmount('cpu', cpu)} and ${formatResourceAmount('memory', memory)}`;
 
-const describePodResourceUsage = (diagnostics: PodDiagnostics | undefined): InlineText | null => {
+export const renderPodResourceUsage = (diagnostics: PodDiagnostics | undefined): string | null => {
   if (diagnostics?.resourceUsage.canary == null) return null;
   const { canary, stable } = diagnostics.resourceUsage;
   const stableText = stable === null ? '' : `, stable ${formatCpuAndMemory(stable)}`;
-  return inlineText`Mean usage per pod at ${formatWeight(diagnostics.lastStepWeight)} (informational): canary ${formatCpuAndMemory(canary)}${stableText}.`;
+  return toMarkdown(
+    inlineText`Mean usage per pod at ${formatWeight(diagnostics.lastStepWeight)} (informational): canary ${formatCpuAndMemory(canary)}${stableText}.`,
+  );
 };
 
 /** Describes whether the pods are scraped directly in addition to the metrics provider, and how. */
-export const describeDirectScraping = ({ directScrape }: Plan): InlineText | null => {
+export const describeDirectScraping = ({ directScrape, metrics }: Plan): InlineText | null => {
   if (directScrape === undefined) return null;
   if (directScrape.metrics.length === 0)
     return inlineText`Pods are not scraped directly: ${inlineMessage(directScrape.explanation)}.`;
-  return inlineText`For ${joinInline(directScrape.metrics.map(inlineCode), ', ')} the pods are also scraped directly every second, ${inlineMessage(directScrape.explanation)}. Set ${inlineCode('scrape: off')} to disable this.`;
+  return inlineText`For ${joinInline(
+    directScrape.metrics.map((name) => formatMetricName({ metrics }, name)),
+    ', ',
+  )} the pods are also scraped directly every second, ${inlineMessage(directScrape.explanation)}. Set ${inlineCode('scrape: off')} to disable this.`;
 };
 
 export const describePlannedPodHealthCheck = ({ analysis: { podsMode } }: Plan): InlineText | null => {

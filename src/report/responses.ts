@@ -1,13 +1,12 @@
-// Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
+// Reports the status codes and routes of both versions, whether or not they affected the verdict.
 
-import { FAILED_KEY, LATENCY_SUM_KEY, parseCountKey, REQUESTS_KEY, toSlowCountKey } from '../base/model/count-keys.ts';
+import { FAILED_KEY, parseCountKey, REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
-import type { LatencySpec } from '../base/model/metric-spec.ts';
+import type { LatencySpec, MetricSpec } from '../base/model/metric-spec.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import {
   addRouteCounts,
   getRouteCount,
-  listCountedBounds,
   listCountedRoutes,
   type RouteCounts,
   sumMatchingCounts,
@@ -20,6 +19,7 @@ import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util
 import type { VersionRole } from '../base/util/units.ts';
 import {
   computeAddedLatency,
+  computeMeanLatency,
   countExpectedRequests,
   getMsPerHistogramUnit,
   listRouteLatencies,
@@ -30,6 +30,12 @@ import { boldText, type InlineText, inlineCode, inlineText, joinInline, toMarkdo
 import { listRouteDisplayNames } from './subject.ts';
 
 type CountsByVersion = Readonly<Record<VersionRole, RouteCounts>>;
+
+interface MetricWithCounts {
+  readonly spec: MetricSpec;
+  readonly metric: MetricState;
+  readonly counts: CountsByVersion;
+}
 
 const MAX_STATUSES_SHOWN = 5;
 const MAX_ROUTES_SHOWN = 3;
@@ -53,11 +59,6 @@ const formatStatusDistribution = (counts: RouteCounts): string => {
     })
     .join(', ');
 };
-
-const describeStatusCodes = ({ canary, stable }: CountsByVersion): InlineText | null =>
-  formatStatusDistribution(canary) === ''
-    ? null
-    : inlineText`${boldText(inlineText`Status codes`)} over all steps: canary ${formatStatusDistribution(canary)} · stable ${formatStatusDistribution(stable) || 'none'}`;
 
 type RouteCounter = (counts: RouteCounts, route: string) => number;
 
@@ -138,6 +139,8 @@ export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): Inl
     spec.kind === 'latency'
       ? describeSlowestRoutes(counts, getMsPerHistogramUnit(spec) ?? 0)
       : describeWorstRoutes(counts, countBadResponses, 0.5);
+  // The verdict already names the one route that fails.
+  if (reason.cause === 'per-route' && routes.length <= 1) return null;
   return routes.length === 0 ? inlineText`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
 };
 
@@ -148,56 +151,7 @@ const buildWorstRoutesLine = (counts: CountsByVersion): InlineText | null => {
     : inlineText`${boldText(inlineText`Worst routes`)}, by 3xx, 4xx and 5xx: ${formatTruncatedRouteList(worst)}`;
 };
 
-/**
- * Interpolates a quantile as `histogram_quantile` does. In the first and last bucket only one end is known, so the
- * result is "under" or "over" that bound.
- */
-const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: number): string => {
-  const slowerRequests = (1 - rank) * sumOverRoutes(counts, REQUESTS_KEY);
-  const bounds = listCountedBounds(counts).map((bound) => ({
-    bound: bound * unitMs,
-    above: sumOverRoutes(counts, toSlowCountKey(bound)),
-  }));
-  const index = bounds.findIndex(({ above }) => above <= slowerRequests);
-  const [lower, upper] = index < 0 ? [bounds.at(-1), undefined] : [bounds[index - 1], bounds[index]];
-  if (upper === undefined) return `over ${formatNumber(lower?.bound ?? 0, 'ms')}`;
-  if (lower === undefined) return `under ${formatNumber(upper.bound, 'ms')}`;
-  const fraction = (lower.above - slowerRequests) / (lower.above - upper.above);
-  return formatNumber(Number((lower.bound + fraction * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
-};
-
-const hasBuckets = (counts: RouteCounts): boolean => listCountedBounds(counts).length > 0;
-
-/**
- * Formats one version's latency quantile over the rollout. Returns null if it had no requests, or if the histogram
- * has no buckets or no known unit.
- */
-export const formatLatencyQuantile = (spec: LatencySpec, counts: RouteCounts, rank: number): string | null => {
-  const unitMs = getMsPerHistogramUnit(spec);
-  return unitMs === null || sumOverRoutes(counts, REQUESTS_KEY) === 0 || !hasBuckets(counts)
-    ? null
-    : formatHistogramQuantile(counts, rank, unitMs);
-};
-
-const computeMeanLatency = (counts: RouteCounts): number =>
-  sumOverRoutes(counts, LATENCY_SUM_KEY) / sumOverRoutes(counts, REQUESTS_KEY);
-
-const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
-  if (sumOverRoutes(counts, REQUESTS_KEY) === 0) return 'no requests';
-  const figures: string[] = [];
-  if (hasBuckets(counts)) {
-    const p99 = formatHistogramQuantile(counts, 0.99, unitMs);
-    const p50 = formatHistogramQuantile(counts, 0.5, unitMs);
-    // If even p99 is in the histogram's first bucket, p50 would only repeat that bucket's bound.
-    if (!p99.startsWith('under')) figures.push(`p50 ${p50}`);
-    figures.push(`p99 ${p99}`);
-  }
-  const meanMs = computeMeanLatency(counts) * unitMs;
-  if (meanMs > 0) figures.push(`mean ${formatNumber(Number(meanMs.toPrecision(2)), 'ms')}`);
-  return figures.join(', ');
-};
-
-const describeLatencyComparison = (
+const listLatencyCaveats = (
   { phase }: Rollout,
   spec: LatencySpec,
   { counts, sickPod }: MetricState,
@@ -210,9 +164,8 @@ const describeLatencyComparison = (
     computeMeanLatency(canary) > 0 &&
     computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * computeMeanLatency(canary) &&
     (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
-  const stableLabel = sickPod === undefined ? inlineText`stable` : inlineText`stable, since its sick pod was left out,`;
   return [
-    inlineText`${boldText(inlineText`Latency`)} over all steps: canary ${formatLatencySummary(canary, unitMs)} · ${stableLabel} ${formatLatencySummary(stable, unitMs)}`,
+    sickPod === undefined ? null : inlineText`Stable's latency is counted since its sick pod was left out.`,
     isFaster && isPromotedOrPassed(phase)
       ? inlineText`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,
@@ -268,32 +221,37 @@ const warnIfCanaryServedTooMany = (
     : inlineText`⚠️ The canary served ${formatServedVersusExpected(excess.answered, excess.due)}${excess.where}. A single client with a keep-alive connection may have caused the failures.`;
 };
 
-/**
- * Builds the report section on status codes, routes and latency. They come from the first error-rate metric of a
- * preset, and from the first latency metric.
- */
-export const buildResponseBreakdownSection = (rollout: Rollout): ReportSection | null => {
-  if (rollout.record.finishedAt === null) return null;
-  const metricsWithCounts = rollout.plan.metrics.flatMap((spec) => {
-    const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
-    return metric?.counts === undefined ? [] : [{ spec, metric, counts: metric.counts }];
-  });
-  const errorMetric = metricsWithCounts.find(({ spec }) => spec.kind === 'counted' && spec.signals !== undefined);
-  const latencyMetric = metricsWithCounts.find(({ spec }) => spec.kind === 'latency');
-  const areRoutesAlreadyShown = rollout.phase === 'rolled-back' && rollout.reason?.metric === errorMetric?.spec.name;
-  const lines: (InlineText | null)[] = [];
-  if (errorMetric !== undefined) {
-    lines.push(describeStatusCodes(errorMetric.counts));
-    if (!areRoutesAlreadyShown) lines.push(buildWorstRoutesLine(errorMetric.counts));
+/** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */
+const findMetricWithCounts = ({ plan, analysis }: Rollout, kind: 'counted' | 'latency'): MetricWithCounts | null => {
+  for (const spec of plan.metrics) {
+    if (spec.kind !== kind || (spec.kind === 'counted' && spec.signals === undefined)) continue;
+    const metric = analysis.metrics.find(({ name }) => name === spec.name);
+    if (metric?.counts !== undefined) return { spec, metric, counts: metric.counts };
   }
-  if (latencyMetric?.spec.kind === 'latency')
-    lines.push(...describeLatencyComparison(rollout, latencyMetric.spec, latencyMetric.metric));
-  if (errorMetric !== undefined)
-    lines.push(
-      warnIfCanaryServedTooFew(rollout, errorMetric.metric) ?? warnIfCanaryServedTooMany(rollout, errorMetric.metric),
-    );
-  // These items use `*` as their bullet, unlike the list above them in the report. Markdown would merge two adjacent
-  // lists with the same bullet.
-  const bullets = lines.filter((line) => line !== null).map((line) => `* ${toMarkdown(line)}`);
-  return buildReportSection(null, [bullets.join('\n')]);
+  return null;
+};
+
+export const renderStatusCodes = (rollout: Rollout): string | null => {
+  const { canary = {}, stable = {} } = findMetricWithCounts(rollout, 'counted')?.counts ?? {};
+  if (formatStatusDistribution(canary) === '') return null;
+  return toMarkdown(
+    inlineText`${boldText(inlineText`Status codes`)} over all steps: canary ${formatStatusDistribution(canary)} · stable ${formatStatusDistribution(stable) || 'none'}`,
+  );
+};
+
+/** Reports the responses that look odd, although they did not decide the verdict. An ordinary release has none. */
+export const buildOddResponsesSection = (rollout: Rollout): ReportSection | null => {
+  if (rollout.record.finishedAt === null) return null;
+  const [errors, latency] = [findMetricWithCounts(rollout, 'counted'), findMetricWithCounts(rollout, 'latency')];
+  const lines: (InlineText | null)[] = [];
+  if (latency?.spec.kind === 'latency') lines.push(...listLatencyCaveats(rollout, latency.spec, latency.metric));
+  if (errors !== null) {
+    const areRoutesAlreadyShown = rollout.phase === 'rolled-back' && rollout.reason?.metric === errors.spec.name;
+    if (!areRoutesAlreadyShown) lines.push(buildWorstRoutesLine(errors.counts));
+    lines.push(warnIfCanaryServedTooFew(rollout, errors.metric) ?? warnIfCanaryServedTooMany(rollout, errors.metric));
+  }
+  return buildReportSection(
+    null,
+    lines.map((line) => line && toMarkdown(line)),
+  );
 };

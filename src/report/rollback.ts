@@ -2,6 +2,7 @@
 // the next step.
 
 import { getNextStepAfterRollback, ROLLBACK_DOCS_PAGE } from '../base/findings/advice-by-reason.ts';
+import { withMetricTitle } from '../base/model/metric-label.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatTime } from '../base/util/format.ts';
 import { getFailedCanaryExpiry } from '../core/rollout/status.ts';
@@ -31,12 +32,12 @@ export const ROLLBACK_DOCS_HINT = `See ${ROLLBACK_DOCS_PAGE}.`;
 
 /** Explains a failed metric with its numbers. Returns null for any other reason, which the headline states. */
 export const explainMetricFailure = (rollout: Rollout): InlineText | null => {
-  const { reason, phase } = rollout;
+  const { reason, phase, plan } = rollout;
   if (reason?.code !== 'metric-failed') return null;
   const metric = findStepMetric(getLatestStepRecord(rollout), reason.metric);
-  return metric?.verdict === 'failed' && phase !== 'halted'
-    ? inlineText`${inlineCode(metric.name)}: ${inlineMessage(metric.explanation)}.`
-    : inlineText`${inlineMessage(reason.text.replace(/\.$/, ''), MAX_MESSAGE_LENGTH)}.`;
+  const isStepVerdict = metric?.verdict === 'failed' && phase !== 'halted';
+  const text = isStepVerdict ? withMetricTitle(plan.metrics, metric.name, metric.explanation) : reason.text;
+  return inlineText`${inlineMessage(text.replace(/\.$/, ''), MAX_MESSAGE_LENGTH)}.`;
 };
 
 const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {

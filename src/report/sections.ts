@@ -2,12 +2,12 @@
 
 import { isSameImage } from '../base/kube/image-name.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import { getMetricTitle } from '../base/model/metric-label.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { ContainerImage } from '../base/model/plan.ts';
 import type { Rollout, UnanalysedPeriod } from '../base/model/rollout.ts';
-import { formatCount, formatDuration, formatTime, formatWeight } from '../base/util/format.ts';
+import { formatDuration, formatPodCount, formatTime, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { formatFailureRates } from '../core/analysis/figures.ts';
 import {
   boldText,
   type InlineText,
@@ -22,6 +22,7 @@ import { describeLoadResults } from './load.ts';
 import { describeLogsResult } from './logs.ts';
 import { formatClockMinute, formatClockTime, formatUtcTimeToMinute, formatUtcTimeToSecond } from './numbers.ts';
 import { explainMetricFailure, renderRollbackSummary } from './rollback.ts';
+import { isMetricUnanalysed } from './subject.ts';
 import { describePassedCanary } from './until-verdict.ts';
 import { formatOldAndNewVersion } from './versions.ts';
 import { describeRolloutWaits, formatRolloutTimeSpan } from './waits.ts';
@@ -84,32 +85,37 @@ const renderOutcomeSummary = (rollout: Rollout): string => {
     case 'promoted':
     case 'passed':
       return renderBulletList([
-        ...describeMetricComparisons(rollout),
-        ...describeLoadResults(rollout),
-        ...describeLogsResult(rollout),
-        ...(rollout.phase === 'passed' ? describePassedCanary(rollout) : [describePromotedImage(rollout)]),
-        describeCompletedCleanup(rollout),
+        ...describeUnanalysedMetrics(rollout),
+        ...(rollout.phase === 'passed' ? describePassedCanary(rollout) : []),
       ]);
     case 'halted':
-      return renderBulletList([explainMetricFailure(rollout), ...describeMetricComparisons(rollout)]);
+      return renderBulletList([explainMetricFailure(rollout)]);
     default:
       return rollout.promotion.isUndoing ? renderRollbackSummary(rollout) : '';
   }
 };
 
-/** Describes each metric that compares both versions, by its last verdict or by its counts over the whole rollout. */
-const describeMetricComparisons = (rollout: Rollout): readonly InlineText[] => {
-  const getMetricKind = (name: string) => rollout.plan.metrics.find((spec) => spec.name === name)?.kind ?? 'measured';
-  return rollout.analysis.metrics.flatMap(({ name, total }): readonly InlineText[] => {
-    if (getMetricKind(name) === 'measured') return [];
-    const lastResult = rollout.record.steps.at(-1)?.metrics.find((metric) => metric.name === name);
-    if (lastResult?.verdict === 'pass' && lastResult.odds !== null)
-      return [inlineText`${boldText(inlineText`${name}`)}: ${inlineMessage(lastResult.explanation)}.`];
-    if (lastResult?.verdict === 'pending' && isPromotedOrPassed(rollout.phase))
-      return [inlineText`${boldText(inlineText`${name}`)} was not analysed: ${inlineMessage(lastResult.explanation)}.`];
-    if (getMetricKind(name) !== 'counted') return [];
-    return [inlineText`${boldText(inlineText`${name}`)}: ${formatFailureRates(total)} in the whole rollout.`];
-  });
+/** Names the metrics that had no verdict in any step, so that their figures are not taken for a pass. */
+const describeUnanalysedMetrics = ({ plan, record }: Rollout): readonly InlineText[] => {
+  const lines: InlineText[] = [];
+  const allResults = record.steps.flatMap(({ metrics }) => metrics);
+  for (const [name, results] of Map.groupBy(allResults, (result) => result.name)) {
+    if (!results.every(isMetricUnanalysed)) continue;
+    const title = boldText(inlineText`${getMetricTitle(plan.metrics, name)}`);
+    lines.push(inlineText`${title} was not analysed: ${inlineMessage(results.at(-1)?.explanation ?? '')}.`);
+  }
+  return lines;
+};
+
+/** Renders the results of a successful rollout that few readers need, such as the image's digest. */
+export const renderSuccessDetails = (rollout: Rollout): string | null => {
+  if (!isPromotedOrPassed(rollout.phase)) return null;
+  return renderBulletList([
+    ...describeLoadResults(rollout),
+    ...describeLogsResult(rollout),
+    rollout.phase === 'promoted' ? describePromotedImage(rollout) : null,
+    describeCompletedCleanup(rollout),
+  ]);
 };
 
 /** Describes the rollbacks that dry-run metrics would have triggered. */
@@ -120,7 +126,7 @@ export const describeDryRunRollbacks = ({ plan, analysis }: Rollout): readonly I
       const weight = plan.steps[dryRunFailure.step]?.weight;
       const at = weight === undefined ? '' : ` at ${formatWeight(weight)}`;
       return [
-        inlineText`Dry run: ${boldText(inlineText`${name}`)} would have triggered a rollback${at}, ${formatTime(dryRunFailure.at)}: ${inlineMessage(dryRunFailure.explanation)}.`,
+        inlineText`Dry run: ${boldText(inlineText`${getMetricTitle(plan.metrics, name)}`)} would have triggered a rollback${at}, ${formatTime(dryRunFailure.at)}: ${inlineMessage(dryRunFailure.explanation)}.`,
       ];
     },
   );
@@ -172,7 +178,7 @@ const describeCompletedCleanup = (rollout: Rollout): InlineText | null => {
   if (observation.canary === null) parts.push(inlineText`canary resources deleted`);
   if (isUserProvidedCanaryRestored(rollout))
     parts.push(
-      inlineText`${inlineCode(target.canaryDeployment)} scaled back to ${formatCount(target.existingCanary?.replicas ?? 0)} replicas`,
+      inlineText`${inlineCode(target.canaryDeployment)} scaled back to ${formatPodCount(target.existingCanary?.replicas ?? 0)}`,
     );
   if (observation.isRouteRestored && target.routes.length > 0) parts.push(inlineText`route restored`);
   return parts.length === 0 ? null : inlineText`Cleanup: ${joinInline(parts, ', ')}.`;

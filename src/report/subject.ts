@@ -3,9 +3,11 @@
 import { getApiGroup } from '../base/kube/objects.ts';
 import type { ObjectRef } from '../base/kube/refs.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import { getMetricLabel } from '../base/model/metric-label.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
-import type { PlannedStep } from '../base/model/plan.ts';
+import type { Plan, PlannedStep } from '../base/model/plan.ts';
+import { isAbortReason } from '../base/model/reason.ts';
 import { isControlDeployed } from '../base/model/recheck.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
@@ -129,8 +131,7 @@ const WAITS_BY_URGENCY: readonly Wait['kind'][] = ['paused', 'approval', 'no-dat
 export const findMostUrgentWait = (waits: readonly Wait[]): Wait | null =>
   WAITS_BY_URGENCY.flatMap((kind) => waits.filter((wait) => wait.kind === kind))[0] ?? null;
 
-const ABORT_REASON_CODES: ReadonlySet<string> = new Set(['cancelled', 'aborted-by-user']);
-export const wasRolloutAborted = (rollout: Rollout): boolean => ABORT_REASON_CODES.has(rollout.reason?.code ?? '');
+export const wasRolloutAborted = (rollout: Rollout): boolean => isAbortReason(rollout.reason);
 
 /** Returns the time at which a pause expires, according to the `hold` input. */
 export const getPauseDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.policy.holdMs;
@@ -145,9 +146,11 @@ export const countSkippedSteps = ({ plan, control, record: { steps } }: Rollout)
   steps.filter(({ verdict }) => verdict === 'skipped').length +
   (control.skipsSteps ? Math.max(0, plan.steps.length - steps.length) : 0);
 
-/** True if a metric counts slow requests instead of failed ones. */
-export const isLatencyMetric = (specs: readonly MetricSpec[], name: string | null): boolean =>
-  specs.find((spec) => spec.name === name)?.kind === 'latency';
+/** Names a metric within a sentence. A name that the user chose is set as code. */
+export const formatMetricName = ({ metrics }: Pick<Plan, 'metrics'>, name: string): InlineText => {
+  const label = getMetricLabel(metrics, name);
+  return label === name ? inlineCode(name) : inlineText`${label}`;
+};
 
 /**
  * Describes the traffic that a step sends to the canary in addition to its weight: requests selected by `match`, or
@@ -157,3 +160,5 @@ export const formatStepSuffix = ({ mirror = 0, isForMatchedUsers }: Partial<Plan
   if (isForMatchedUsers === true) return ', the cohort';
   return mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;
 };
+
+export const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';

@@ -1,26 +1,19 @@
+import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { PlannedStep } from '../base/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
 import { formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
 import { OTHER_BUCKETS_NOTE } from '../core/analysis/figures.ts';
-import { hasStepPassedWithoutData } from '../core/rollout/status.ts';
+import { hasStepEndedUnanalysed } from '../core/rollout/status.ts';
 import { formatCommandActor } from './audit.ts';
 import { truncateWithEllipsis } from './escape.ts';
-import {
-  boldText,
-  EMPTY_INLINE_TEXT,
-  type InlineText,
-  inlineCode,
-  inlineText,
-  joinInline,
-  toMarkdown,
-} from './inline.ts';
+import { boldText, EMPTY_INLINE_TEXT, type InlineText, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatDurationProgress, formatHoldDuration, formatMetricValue } from './numbers.ts';
 import {
   findMostUrgentWait,
+  formatMetricName,
   formatStepSuffix,
-  isLatencyMetric,
   listMetricColumns,
   type MetricColumn,
 } from './subject.ts';
@@ -36,10 +29,13 @@ const MAX_HEADER_NAME_LENGTH = 30;
 /** A step's cells, in the order of the table's columns. */
 type StepRow = readonly InlineText[];
 
-/** Renders a table of the steps that have started, without empty columns. The other steps are named in a line below. */
-export const renderStepTable = (rollout: Rollout, now: Ms): string => {
+/**
+ * Renders a table of the steps that have started, without empty columns. The other steps are named in a line below. The
+ * `short` form leaves out latency, which a step has only as a share of slow requests.
+ */
+export const renderStepTable = (rollout: Rollout, now: Ms, form: 'full' | 'short' = 'full'): string => {
   const metrics = listMetricColumns(rollout)
-    .filter((metric) => hasMetricValues(rollout, metric))
+    .filter((metric) => hasMetricValues(rollout, metric) && (form === 'full' || metric.kind !== 'latency'))
     .slice(0, MAX_METRIC_COLUMNS);
   const rows = rollout.record.steps.map((record, index) =>
     buildStartedStepCells(rollout, record, rollout.plan.steps[index] ?? null, metrics, now),
@@ -66,7 +62,7 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
     notes.push(inlineText`❌ ${boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`)}: failed at full load.`);
   if (rollout.plan.steps.length > rows.length) notes.push(describeRemainingSteps(rollout));
   if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable within the step.`);
-  if (rollout.analysis.metrics.some(({ lacksLatencyBound }) => lacksLatencyBound))
+  if (form === 'full' && rollout.analysis.metrics.some(({ lacksLatencyBound }) => lacksLatencyBound))
     notes.push(inlineText`For latency, ${OTHER_BUCKETS_NOTE}.`);
   if (notes.length > 0) blocks.push(toMarkdown(joinInline(notes, ' ')));
   return blocks.join('\n\n');
@@ -77,20 +73,17 @@ const hasMetricValues = ({ record }: Rollout, column: MetricColumn): boolean =>
     metrics.some(({ name, canary, stable }) => name === column.name && (canary ?? stable) !== null),
   );
 
-/**
- * A latency column shows the share of slow requests, so its header has the bound. Non-breaking spaces keep it on a
- * line.
- */
-const formatMetricHeader = ({ plan, analysis }: Rollout, { name }: MetricColumn): string => {
+/** A step's latency is its share of slow requests, so the title has the bound. */
+export const formatMetricColumnTitle = ({ plan, analysis }: Rollout, name: string): string => {
   const spec = plan.metrics.find((candidate) => candidate.name === name);
   const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.latencyBound ?? null;
-  const shortName = truncateWithEllipsis(name, MAX_HEADER_NAME_LENGTH);
-  const header =
-    spec?.kind === 'latency' && bound !== null
-      ? inlineText`${shortName} > ${formatNumber(bound, spec.unit ?? '')}`
-      : inlineText`${shortName}`;
-  return toMarkdown(header).replaceAll(' ', '\u00a0');
+  const title = truncateWithEllipsis(getMetricTitle(plan.metrics, name), MAX_HEADER_NAME_LENGTH);
+  return spec?.kind === 'latency' && bound !== null ? `${title} > ${formatNumber(bound, spec.unit ?? '')}` : title;
 };
+
+/** Non-breaking spaces keep the header on a line. */
+const formatMetricHeader = (rollout: Rollout, { name }: MetricColumn): string =>
+  toMarkdown(inlineText`${formatMetricColumnTitle(rollout, name)}`).replaceAll(' ', '\u00a0');
 
 /** Full load is not a step, so the table would otherwise show only steps that passed. */
 const hasFailedAtFullLoad = ({ promotion, reason, record }: Rollout): boolean =>
@@ -101,15 +94,14 @@ const hasFailedAtFullLoad = ({ promotion, reason, record }: Rollout): boolean =>
 
 /** True if a step had too little data to analyse, which is not evidence against the version. */
 const isStepUnanalysed = (rollout: Rollout, record: StepRecord): boolean =>
-  hasStepPassedWithoutData(rollout, record) ||
-  (record.verdict === 'failed' && rollout.reason?.code === 'metric-no-data');
+  hasStepEndedUnanalysed(rollout, record) || (record.verdict === 'failed' && rollout.reason?.code === 'metric-no-data');
 
 /**
  * Labels a step that was not analysed. A step at weight 0, such as the `match` step, is not meant to be analysed, so
  * its label does not blame a lack of data.
  */
-const describeUnanalysedStep = ({ weight, verdict }: StepRecord): string =>
-  weight === 0 && verdict === 'passed' ? 'not analysed' : 'not analysed: too little data';
+const describeUnanalysedStep = ({ weight, verdict, metrics }: StepRecord): string =>
+  (weight === 0 || metrics.length === 0) && verdict === 'passed' ? 'not analysed' : 'not analysed: too little data';
 
 /** Uses a non-breaking space, so that a number and its time unit stay on one line. */
 const withNonBreakingUnits = (markdown: string): string => markdown.replace(/(?<=\d) (?=m?s\b)/g, '\u00a0');
@@ -231,15 +223,15 @@ const formatStepVerdictCell = (
   rollout: Rollout,
 ): InlineText => {
   const listMetricsWithVerdict = (kind: StepMetric['verdict']): InlineText | null => {
-    const names = record.metrics.filter(({ verdict }) => verdict === kind).map(({ name }) => inlineCode(name));
+    const names = record.metrics
+      .filter(({ verdict }) => verdict === kind)
+      .map(({ name }) => formatMetricName(rollout.plan, name));
     return names.length === 0 ? null : joinInline(names, ', ');
   };
   const failedMetrics = listMetricsWithVerdict('failed');
   switch (record.verdict) {
     case 'failed':
-      return failedMetrics === null
-        ? inlineText`failed`
-        : inlineText`${failedMetrics} ${getStepFailureLabel(rollout, record)}`;
+      return describeFailedStep(rollout, failedMetrics);
     case 'aborted':
       return inlineText`stopped`;
     case 'skipped':
@@ -255,13 +247,12 @@ const formatStepVerdictCell = (
   }
 };
 
-/** A step that failed only on latency is labelled "too slow", because its requests did succeed. */
-const getStepFailureLabel = ({ plan, reason }: Rollout, { metrics }: StepRecord): string => {
-  const failedMetrics = metrics.filter(({ verdict }) => verdict === 'failed');
-  if (failedMetrics.every(({ name }) => isLatencyMetric(plan.metrics, name))) return 'too slow';
+const describeFailedStep = ({ reason }: Rollout, failedMetrics: InlineText | null): InlineText => {
+  if (failedMetrics === null) return inlineText`failed`;
   // The metric's column shows only its error rate, which can be 0% when another of a preset's checks fails.
-  if (reason?.cause === 'client-errors') return 'failed on 3xx or 4xx responses';
-  return reason?.cause === 'unanswered' ? 'failed on requests without a response' : 'failed';
+  if (reason?.cause === 'client-errors') return inlineText`failed on 3xx or 4xx responses`;
+  if (reason?.cause === 'unanswered') return inlineText`failed on requests without a response`;
+  return inlineText`failed on ${failedMetrics}`;
 };
 
 const describeRunningStep = (record: StepRecord): InlineText => {

@@ -117,7 +117,7 @@ type RequestTest = (request: RecordedRequest) => boolean;
 /** Returns the test for the requests that a metric counts as failures, or null if that is unknown. */
 const findFailureTest = (name: string, text: string): RequestTest | null => {
   if (!/latency|slow|duration/i.test(name)) return hasFailed;
-  const [, amount, unit] = /(?:slower than|latency >) ([\d.]+) (ms|s)\b/.exec(text) ?? [];
+  const [, amount, unit] = /(?:slower than|>) ([\d.]+) (ms|s)\b/.exec(text) ?? [];
   return amount === undefined ? null : ({ latencyMs }) => latencyMs > Number(amount) * (unit === 's' ? 1_000 : 1);
 };
 
@@ -154,8 +154,8 @@ const EXPLAINED_RATES =
 
 /** Each Deployment of a group has its own latency bound. All but the first have their steps under a heading. */
 const findLatencyColumn = ({ summary }: RecordedRun, deployment: string): string => {
-  const start = Math.max(0, summary.indexOf(`Steps of ${deployment}\n`));
-  return /latency > [\d.]+ m?s/.exec(summary.slice(start).replaceAll('\u00a0', ' '))?.[0] ?? '';
+  const start = Math.max(0, summary.indexOf(`Steps of ${deployment}<`));
+  return /latency(?: \([^)]+\))? > [\d.]+ m?s/i.exec(summary.slice(start).replaceAll('\u00a0', ' '))?.[0] ?? '';
 };
 
 const checkStepMetric = (

@@ -63,7 +63,7 @@ const describeFinalTrouble = (trouble: PodTrouble, hasReadyPod: boolean, wait: P
   const isBackingOff = container?.state?.waiting?.reason === 'CrashLoopBackOff';
   if (!isBackingOff || restarts < MIN_CRASH_LOOP_RESTARTS || hasReadyPod) return null;
   const code = asCount(container.lastState?.terminated?.exitCode);
-  return `${reason}: exited ${restarts + 1} times${code === null ? '' : `, last exit code ${code}`}`;
+  return `${reason}: crashed ${restarts + 1} times${code === null ? '' : `, last exit code ${code}`}`;
 };
 
 /**

@@ -171,7 +171,8 @@ const diagnoseContainerState = (status: ContainerStatus, context: PodContext): D
   if (status.ready === true || running === undefined) return null;
   const text = 'running, not ready';
   if (wasPodReadySinceStart(context.pod, status)) return { kind: 'no-longer-ready', text };
-  if (describeLastTermination(status) !== '') return { kind: 'failing', text, reason: 'CrashLoopBackOff' };
+  if (describeLastTermination(status) !== '')
+    return { kind: 'failing', text: 'restarting', reason: 'CrashLoopBackOff' };
   return { kind: 'starting', text };
 };
 

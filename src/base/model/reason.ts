@@ -114,3 +114,7 @@ export const reasonSchema = z.object({
 });
 /** A reason code, together with the sentence that is shown to the user. */
 export type Reason = Infer<typeof reasonSchema>;
+
+/** True if a user stopped the rollout, which says nothing against the version. */
+export const isAbortReason = (reason: Reason | null): boolean =>
+  reason?.code === 'cancelled' || reason?.code === 'aborted-by-user';

@@ -3,6 +3,7 @@ const MAX_SHORT_MESSAGE_LENGTH = 100;
 const MIN_SHORT_MESSAGE_LENGTH = 20;
 
 const POD_OR_CONTAINER_PREFIX = /(?<=^|: )(?:pod|container) [a-z0-9.-]+: /g;
+const SENTENCE_END = /\. (?=[A-Z])/g;
 const CLAUSE_END = /[.:;] | \(/g;
 
 /** A message that is only a little too long is kept, because the whole would then follow with hardly anything new. */
@@ -24,8 +25,11 @@ export const shortenMessage = (message: string, images: readonly string[] = []):
   if (text.length <= MAX_SHORT_MESSAGE_LENGTH) return text;
 
   const start = text.slice(0, MAX_SHORT_MESSAGE_LENGTH);
-  const clauses = [...start.matchAll(CLAUSE_END)].map(({ index }) => start.slice(0, index));
-  const longest = clauses.findLast(isOutsideBracketsAndQuotes) ?? '';
+  const findLongestPart = (end: RegExp): string =>
+    [...start.matchAll(end)].map(({ index }) => start.slice(0, index)).findLast(isOutsideBracketsAndQuotes) ?? '';
+  // The first clause of a later sentence may be only a label, such as `Share of all requests`.
+  const sentences = findLongestPart(SENTENCE_END);
+  const longest = sentences.length >= MIN_SHORT_MESSAGE_LENGTH ? sentences : findLongestPart(CLAUSE_END);
   return longest.length >= MIN_SHORT_MESSAGE_LENGTH ? longest : `${start.replace(/ \S{0,30}$/, '').toWellFormed()}…`;
 };
 

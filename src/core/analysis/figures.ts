@@ -1,4 +1,6 @@
 // The figures that the log and the reports show about an analysis. No verdict depends on this file.
+
+export { computeMeanLatency, formatLatencyQuantile, formatMeanLatency } from './comparison/latency-figures.ts';
 export { computeAddedLatency, listRouteLatencies } from './comparison/mean-latency-text.ts';
 export {
   compareMeanLatency,

@@ -13,6 +13,6 @@ export { getFailedCanaryExpiry } from './machine/held-canary.ts';
 export { isStableDeployedByUser } from './machine/phases/in-place.ts';
 export { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from './machine/phases/verify-stable.ts';
 export { reopenSavedRollout } from './machine/reopen.ts';
-export { hasStepPassedWithoutData } from './machine/steps.ts';
+export { canAnalyseRequests, hasStepEndedUnanalysed, hasStepPassedWithoutData } from './machine/steps.ts';
 export { isStableUnableToTakeTraffic } from './machine/transitions.ts';
 export { isAwaitingApproval } from './machine/waiting.ts';

@@ -17,7 +17,7 @@ import { getParsedSpec } from '../bootstrap/configure.ts';
 import { executeActionOrCliCommand } from '../bootstrap/execute.ts';
 import { withMaskedLog } from '../bootstrap/exits.ts';
 import { createReportingContext, type ReportingContext } from '../bootstrap/reporting.ts';
-import { printOutcomeAnnotations } from './runner/annotations.ts';
+import { isHeadlineAnnotated, printOutcomeAnnotations } from './runner/annotations.ts';
 import { printLine, tryWriteRunnerFile } from './runner/log.ts';
 import { writeOutputs } from './runner/outputs.ts';
 import { endedRolloutFile, loadSavedRun, saveRunForPostStep } from './runner/state.ts';
@@ -45,6 +45,7 @@ const reportOutcome = async (
   spec: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
 ): Promise<number> => {
   const stepExitCode = getOutcomeExitCode(outcome, spec?.failOnRollback ?? true);
+  run.log.endGroup();
   printOutcomeAnnotations(
     outcome,
     { ...reporting.clusterLabel, now: systemClock.now(), failsStep: stepExitCode !== 0 },
@@ -65,7 +66,8 @@ const reportOutcome = async (
     earlyFindings: reporting.earlyWarnings.loggedWarnings,
   };
   tryWriteRunnerFile(run.log, 'outputs', () => writeOutputs(buildActionOutputs(outcome, outputOptions)));
-  run.log.headline(formatCommitStatusDescription(outcome, systemClock.now(), reporting.clusterLabel.cluster));
+  if (!isHeadlineAnnotated(outcome))
+    run.log.headline(formatCommitStatusDescription(outcome, systemClock.now(), reporting.clusterLabel.cluster));
   const finishedRun = buildFinishedRunState(outcome);
   if (finishedRun !== null)
     tryWriteRunnerFile(run.log, 'state for the post step', () => saveRunForPostStep(finishedRun));

@@ -1,20 +1,27 @@
 // Renders the live view of one rollout.
 
+import { getMetricTitle } from '../../base/model/metric-label.ts';
 import type { RolloutEntry } from '../../base/model/outcome.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../base/model/rollout.ts';
-import { formatNumber, formatRate, formatWeight } from '../../base/util/format.ts';
+import { formatRate, formatWeight } from '../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../base/util/units.ts';
-import { hasStepPassedWithoutData } from '../../core/rollout/status.ts';
+import { hasStepEndedUnanalysed } from '../../core/rollout/status.ts';
+import { buildLatencyRows } from '../../report/comparison.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { buildReportHeadline } from '../../report/headline.ts';
 import { toPlainText } from '../../report/inline.ts';
 import { formatMetricValue } from '../../report/numbers.ts';
 import { buildControlCommandHeadline, isRolloutOrphaned } from '../../report/overview.ts';
 import { markdownToPlainText } from '../../report/plain-text.ts';
-import { formatLatencyQuantile } from '../../report/responses.ts';
 import { renderRolloutNameAndVersionsLine } from '../../report/sections.ts';
-import { formatStepSuffix, getLatestStepRecord, getNewVersionShare, listMetricColumns } from '../../report/subject.ts';
-import { formatStepDuration } from '../../report/table.ts';
+import {
+  findStepMetric,
+  formatStepSuffix,
+  getLatestStepRecord,
+  getNewVersionShare,
+  listMetricColumns,
+} from '../../report/subject.ts';
+import { formatMetricColumnTitle, formatStepDuration } from '../../report/table.ts';
 import type { Colorize, TerminalStyle } from './terminal.ts';
 
 const TRAFFIC_BAR_WIDTH = 30;
@@ -47,7 +54,7 @@ const formatStepsLine = (rollout: Rollout, now: Ms, paint: Colorize): string => 
     const [plannedStep, record] = [plan.steps[index], steps[index]];
     const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatStepSuffix(plannedStep ?? {})}`;
     if (record === undefined) return paint('dim', `○ ${weight}`);
-    const [style, icon] = hasStepPassedWithoutData(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
+    const [style, icon] = hasStepEndedUnanalysed(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
     const duration = record.verdict === 'running' ? formatStepDuration(record, now) : null;
     return paint(style, `${icon} ${weight}${duration === null ? '' : ` (${duration})`}`);
   });
@@ -76,43 +83,25 @@ const formatMetricCell = (metric: StepMetric, version: VersionRole): string => {
     : formatRate(failures[version], requests[version]);
 };
 
-/**
- * A latency metric counts the requests that are slower than its first histogram bound, so its label includes that
- * bound.
- */
-const formatMetricName = ({ plan, analysis }: Rollout, name: string): string => {
-  const spec = plan.metrics.find((candidate) => candidate.name === name);
-  const shortName = toSafeSingleLine(name, MAX_NAME_LENGTH);
-  if (spec?.kind !== 'latency') return toSafeSingleLine(shortName);
-  const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.latencyBound ?? null;
-  const boundText = bound === null ? '(mean)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
-  return toSafeSingleLine(`${shortName} ${boundText}`);
-};
-
-/**
- * Builds a table row for each metric, with the values of the latest step. Before the first step, the rows have only
- * names.
- */
-const buildMetricRows = (rollout: Rollout): readonly TableRow[] =>
-  listMetricColumns(rollout).map(({ name }) => {
-    const metric = getLatestStepRecord(rollout)?.metrics.find((candidate) => candidate.name === name);
-    const values = VERSIONS.map((version) =>
-      metric === undefined ? UNKNOWN_VALUE : toSafeSingleLine(formatMetricCell(metric, version)),
-    );
-    return { cells: [formatMetricName(rollout, name), ...values], note: metric && VERDICT_LABELS[metric.verdict] };
-  });
-
-/** Shows p50 and p99 latency over the whole rollout, from the first latency metric's histogram. */
-const buildLatencyQuantileRows = ({ plan, analysis }: Rollout): readonly TableRow[] => {
-  const spec = plan.metrics.find((candidate) => candidate.kind === 'latency');
-  const counts = analysis.metrics.find(({ name }) => name === spec?.name)?.counts;
-  if (spec === undefined || counts === undefined) return [];
-  return [50, 99].map((percentile) => ({
-    cells: [
-      `latency p${percentile}`,
-      ...VERSIONS.map((version) => formatLatencyQuantile(spec, counts[version], percentile / 100) ?? UNKNOWN_VALUE),
-    ],
-  }));
+/** A step has too few requests for a p99, so latency covers all steps. Other metrics show the latest step. */
+const buildMetricRows = (rollout: Rollout, name: string): readonly TableRow[] => {
+  const metric = findStepMetric(getLatestStepRecord(rollout), name);
+  const note = metric === null ? undefined : VERDICT_LABELS[metric.verdict];
+  const spec = rollout.plan.metrics.find((candidate) => candidate.name === name);
+  const state = rollout.analysis.metrics.find((candidate) => candidate.name === name);
+  const latencyRows = spec?.kind === 'latency' && state !== undefined ? buildLatencyRows(rollout, spec, state) : [];
+  if (latencyRows.length > 0)
+    return latencyRows.map(({ title, canary, stable }, index) => ({
+      cells: [`${toSafeSingleLine(title, MAX_NAME_LENGTH)} so far`, canary, stable],
+      note: index === 0 ? note : undefined,
+    }));
+  const title =
+    metric?.canary == null ? getMetricTitle(rollout.plan.metrics, name) : formatMetricColumnTitle(rollout, name);
+  const isLatencyPending = spec?.kind === 'latency' && metric?.canary == null;
+  const values = VERSIONS.map((version) =>
+    metric === null || isLatencyPending ? UNKNOWN_VALUE : toSafeSingleLine(formatMetricCell(metric, version)),
+  );
+  return [{ cells: [toSafeSingleLine(title, MAX_NAME_LENGTH), ...values], note }];
 };
 
 const buildPodRows = ({ observation, analysis: { pods } }: Rollout): readonly TableRow[] => {
@@ -120,7 +109,7 @@ const buildPodRows = ({ observation, analysis: { pods } }: Rollout): readonly Ta
   const failure = podStatuses.map((podStatus) => podStatus?.startFailure).find((reason) => reason !== undefined);
   const readyRow: TableRow = {
     cells: [
-      'pods ready',
+      'Pods ready',
       ...podStatuses.map((podStatus) =>
         podStatus === null ? UNKNOWN_VALUE : `${podStatus.ready}/${podStatus.replicas}`,
       ),
@@ -128,7 +117,7 @@ const buildPodRows = ({ observation, analysis: { pods } }: Rollout): readonly Ta
     note: failure === undefined ? undefined : ['red', toSafeSingleLine(failure, MAX_NAME_LENGTH)],
   };
   if (pods === undefined) return [readyRow];
-  return [readyRow, { cells: ['restarts', ...VERSIONS.map((version) => `${pods[version].restarts}`)] }];
+  return [readyRow, { cells: ['Restarts', ...VERSIONS.map((version) => `${pods[version].restarts}`)] }];
 };
 
 /**
@@ -155,8 +144,8 @@ const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): read
   formatStepsLine(rollout, now, paint),
   '',
   ...formatComparisonTable(
-    getLatestStepRecord(rollout)?.endedAt == null ? '' : 'LAST STEP',
-    [...buildMetricRows(rollout), ...buildLatencyQuantileRows(rollout), ...buildPodRows(rollout)],
+    getLatestStepRecord(rollout)?.endedAt == null ? 'THIS STEP' : 'LAST STEP',
+    [...listMetricColumns(rollout).flatMap(({ name }) => buildMetricRows(rollout, name)), ...buildPodRows(rollout)],
     paint,
   ),
 ];

@@ -264,8 +264,9 @@ const startAndReconcileRollout = async (
     ...new Set(findings.filter(({ severity }) => severity === 'warning').map(formatWarningText)),
   ];
   const findings = mergeMemberMessages(checked, prefixFindingWithDeployment);
-  for (const text of new Set(findings.filter(({ severity }) => severity === 'note').map(formatNoteLine)))
-    input.log({ at: now, group: 'Prepare', level: 'info', text });
+  // A Role without the optional permissions would begin every log with the same list. The report has it.
+  const notes = findings.filter(({ severity, rule }) => severity === 'note' && rule !== 'rbac-unreadable');
+  for (const text of new Set(notes.map(formatNoteLine))) input.log({ at: now, group: 'Prepare', level: 'info', text });
   for (const text of listWarnings(findings)) input.log({ at: now, group: 'Prepare', level: 'warning', text });
 
   const rollout = combineMembers(

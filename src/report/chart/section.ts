@@ -1,6 +1,7 @@
 // Builds the report section that draws the weights and the main metrics of both versions over time.
 
 import type { MetricState } from '../../base/model/metric.ts';
+import { getMetricLabel, isOnlyPresetMetricOfKind } from '../../base/model/metric-label.ts';
 import type { LatencySpec, MetricSpec } from '../../base/model/metric-spec.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { TimelineSlot } from '../../base/model/timeline.ts';
@@ -55,8 +56,10 @@ const listMetricCharts = ({ plan, analysis }: Rollout, axis: ChartTimeAxis): rea
     if (state?.timeline === undefined) continue;
     const { label, getValue } = selectQuantity(spec, state);
     const lines = buildMetricLines(state.timeline, axis, getValue);
-    const name = isSafeInChartTitle(spec.name) ? spec.name : `metric ${index + 1}`;
-    if (lines.length > 0) charts.push({ spec, title: `${label} · ${name}`, lines });
+    const name = getMetricLabel(plan.metrics, spec.name);
+    const suffix = ` · ${isSafeInChartTitle(name) ? name : `metric ${index + 1}`}`;
+    const title = isOnlyPresetMetricOfKind(plan.metrics, spec.name) ? label : `${label}${suffix}`;
+    if (lines.length > 0) charts.push({ spec, title, lines });
   }
   return charts;
 };

@@ -6,16 +6,15 @@ import type { FirstRelease } from '../../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
-import { formatRate, formatWeight } from '../../base/util/format.ts';
 import { describeWaysToSendCommand } from '../commands.ts';
+import { listComparisonRows } from '../comparison.ts';
 import { describeHaltedState } from '../halted.ts';
 import { describeUserImpact } from '../harm.ts';
 import { type InlineText, inlineCode, inlineLink, inlineMessage, inlineText, joinInline } from '../inline.ts';
 import { explainStableOutage } from '../outage.ts';
 import { explainMetricFailure } from '../rollback.ts';
 import { describeDryRunRollbacks } from '../sections.ts';
-import { getLatestStepRecord, isTrafficConfirmedOnStable } from '../subject.ts';
-import { formatVersionMetricValue } from '../table.ts';
+import { isTrafficConfirmedOnStable } from '../subject.ts';
 import { formatOldAndNewVersion, formatRollbackTarget } from '../versions.ts';
 
 const MAX_METRICS_SHOWN = 3;
@@ -26,24 +25,11 @@ const withoutNullLines = (lines: readonly (InlineText | null)[]): readonly Inlin
 const joinSentences = (parts: readonly (InlineText | null)[]): InlineText | null =>
   withoutNullLines(parts).length === 0 ? null : joinInline(withoutNullLines(parts), ' ');
 
-/** Summarises the latest step's metrics for a chat message, with the same values as its row in the report's table. */
+/** Gives the first rows of the report's table. */
 const summariseMetricValues = (rollout: Rollout): InlineText | null => {
-  const step = getLatestStepRecord(rollout);
-  const metricTexts = (step?.metrics ?? [])
-    .filter(({ canary }) => canary !== null)
-    .slice(0, MAX_METRICS_SHOWN)
-    .map((metric) => {
-      const kind = rollout.plan.metrics.find(({ name }) => name === metric.name)?.kind;
-      const { failures, requests } = metric;
-      const [canary = '', stable = ''] = (['canary', 'stable'] as const).map((version) =>
-        kind === 'counted' && failures !== null && requests !== null && requests[version] > 0
-          ? formatRate(failures[version], requests[version])
-          : formatVersionMetricValue(metric, version),
-      );
-      return inlineText`${inlineCode(metric.name)}${kind === 'latency' ? ' (slow requests)' : ''}: canary ${canary}, stable ${stable}`;
-    });
-  if (step === null || metricTexts.length === 0) return null;
-  return inlineText`At ${formatWeight(step.weight)}, ${joinInline(metricTexts, ' · ')}`;
+  const rows = listComparisonRows(rollout).slice(0, MAX_METRICS_SHOWN);
+  const texts = rows.map(({ title, canary, stable }) => inlineText`${title}: canary ${canary}, stable ${stable}`);
+  return texts.length === 0 ? null : joinInline(texts, ' · ');
 };
 
 const formatAdviceSentence = (text: string | null): InlineText | null =>

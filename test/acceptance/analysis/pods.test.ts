@@ -42,7 +42,7 @@ describe('pods that restart', () => {
       );
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(release.summary).toContain('its pods keep restarting or failing probes');
+      expect(release.summary).toContain('its pods keep crashing');
       expect(release.result.reason).toMatch(
         /restarted 3 times \(last: exit code 1\), stable pods stayed up\. Pod \S+ is in a crash loop/,
       );

@@ -42,7 +42,7 @@ const renderPromotedComment = (images: typeof target.images, rolledOut = true): 
 
 describe('reports for an existing canary Deployment', () => {
   test('reports the existing canary Deployment as scaled back only if the last poll showed it', () => {
-    expect(renderPromotedComment(target.images)).toContain('scaled back to 2 replicas');
+    expect(renderPromotedComment(target.images)).toContain('scaled back to 2 pods');
     expect(renderPromotedComment(target.images, false)).not.toContain('scaled back to');
     expect(renderPromotedComment(plan.target.existingCanary?.images ?? [])).not.toContain('scaled back to');
     expect(renderPromotedComment(target.images)).not.toContain('canary resources deleted');

@@ -12,7 +12,6 @@ import { formatCount, formatNumber, formatRate, formatRatio, formatVersionName }
 import { getOtherVersion, type VersionRole } from '../../../base/util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { withLearnedDispersion } from '../service/dispersion-learning.ts';
-import { estimateReferenceDispersion } from '../service/overdispersion.ts';
 import { describePartOfStep, selectShownCounts } from './counted-requests.ts';
 import {
   computeEvidenceScore,
@@ -136,17 +135,6 @@ const describeBrokenSlo = (metric: ScoredMetric, start: EvidenceStart | null, co
   return `. The rate also exceeds the ceiling of ${formatCeiling(metric)}`;
 };
 
-const describeFailureBurstAllowance = (metric: ScoredMetric): string => {
-  const { calibration, strongestStream } = metric;
-  const { dispersion } = withLearnedDispersion(calibration, strongestStream);
-  const size = Number(dispersion.toPrecision(2));
-  if (dispersion < 1.05) return '';
-  return strongestStream.overdispersion !== undefined &&
-    estimateReferenceDispersion(strongestStream.overdispersion, calibration).dispersion < dispersion
-    ? `. The score allows for possible bursts of ${size} ${getFailuresOrSlowRequestsLabel(metric)}`
-    : `. The score allows for bursts of about ${size} ${getFailuresOrSlowRequestsLabel(metric)}`;
-};
-
 const isDryRunMetric = ({ spec }: ScoredMetric, { analysis }: AnalysisContext): boolean =>
   spec.dryRun || analysis.mode === 'dry-run';
 
@@ -173,7 +161,7 @@ export const buildFailedVerdict = (
     };
   const start = findStepWithStrongestEvidence(metric.strongestStream.evidence, context.stepCount, 'reference');
   const sloText = isEvidenceMainlyFromCeiling(metric) ? '' : describeBrokenSlo(metric, start, context);
-  const explanation = `${finding}${sloText}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}${describeUnnamedSlowRoute(metric, context)}`;
+  const explanation = `${finding}${sloText}${describeSinglePodFailures(metric, context)}${describeMeanLatency(metric, context)}${describeUnnamedSlowRoute(metric, context)}`;
   return { kind: 'failed', evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
 
@@ -239,7 +227,7 @@ export const buildHeldVerdict = (
   // Possible hangs hold the weight on their own evidence, while the combined score is still low.
   if (metric.strongestSignal !== null && evidenceScore < context.analysis.holdOdds)
     return { kind: 'held', evidenceScore, explanation: `${metric.strongestSignal.explanation}. ${holdReason}` };
-  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}${describeFailureBurstAllowance(metric)}. ${holdReason}`;
+  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}. ${holdReason}`;
   return { kind: 'held', evidenceScore, explanation };
 };
 

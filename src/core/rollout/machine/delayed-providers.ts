@@ -9,6 +9,7 @@ import {
   type TimeBuckets,
 } from '../../../base/model/buckets.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { getMetricTitle } from '../../../base/model/metric-label.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import { findDelayedErrorProvider, findDelayedProvider } from '../../../base/model/provider-delay.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -77,9 +78,9 @@ export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, 
   )
     return null;
   if (isAwaitingDelayedData(rollout, spec, state))
-    return `${name}: the metrics provider lags by ${formatDuration(provider.delayMs)}, so data for this step is complete at ${formatTime(getProviderDataReadyTime(rollout))}`;
+    return `${getMetricTitle(rollout.plan.metrics, name)}: the metrics provider lags by ${formatDuration(provider.delayMs)}, so data for this step is complete at ${formatTime(getProviderDataReadyTime(rollout))}`;
   if (onNoData === 'ignore') return null;
-  return `${name}: the metrics provider has no ${getVersionUnderTest(rollout)} data for the end of this step`;
+  return `${getMetricTitle(rollout.plan.metrics, name)}: the metrics provider has no ${getVersionUnderTest(rollout)} data for the end of this step`;
 };
 
 /**

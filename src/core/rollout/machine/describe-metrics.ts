@@ -1,8 +1,9 @@
 import type { MetricState } from '../../../base/model/metric.ts';
+import { getMetricTitle } from '../../../base/model/metric-label.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatNumber, formatRate } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { hasOnlyMeanLatency } from '../../analysis/figures.ts';
+import { formatLatencyQuantile, hasOnlyMeanLatency } from '../../analysis/figures.ts';
 import { getVersionUnderTest } from '../../analysis/samples.ts';
 import { describeStepLogErrors } from './logs.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
@@ -18,16 +19,33 @@ export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
     describeStepLogErrors(rollout),
   ]
     .filter(Boolean)
-    .join('; ');
+    .join(' · ');
 
 /** Summarises one metric for the log, as in `errors: canary 2.7% (4/150), stable 0% (0/3,238)`. */
 export const describeMetricState = (rollout: Rollout, state: MetricState, now: Ms): string => {
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
+  const title = getMetricTitle(rollout.plan.metrics, state.name);
+  if (spec === undefined) return `${title}: no data`;
+  const p99Text = formatP99Latencies(rollout, spec, state);
+  if (p99Text !== null) return `${title} p99 so far: ${p99Text}`;
   const bound = state.streams[0]?.latencyBound ?? null;
-  const boundText = spec?.kind === 'latency' && bound !== null ? ` > ${formatNumber(bound, spec.unit ?? '')}` : '';
-  // A preset's metrics have names such as `http: latency`. The colon in the name is dropped, because the log line adds
-  // its own colon after the name.
-  return `${state.name.replace(': ', ' ')}${boundText}: ${spec === undefined ? 'no data' : formatMetricValues(rollout, spec, state, now)}`;
+  const hasRates = state.noDataSince === null && state.step.canary.requests + state.step.stable.requests > 0;
+  const boundText =
+    spec.kind === 'latency' && bound !== null && hasRates ? ` > ${formatNumber(bound, spec.unit ?? '')}` : '';
+  return `${title}${boundText}: ${formatMetricValues(rollout, spec, state, now)}`;
+};
+
+/** Returns null without current data. The counts behind a quantile end when stable is updated. */
+const formatP99Latencies = (
+  rollout: Rollout,
+  spec: PlannedMetric,
+  { counts, noDataSince, step }: MetricState,
+): string | null => {
+  const isCurrent = noDataSince === null && step.canary.requests > 0 && getVersionUnderTest(rollout) === 'canary';
+  if (spec.kind !== 'latency' || counts === undefined || !isCurrent) return null;
+  const canary = formatLatencyQuantile(spec, counts.canary, 0.99);
+  const stable = formatLatencyQuantile(spec, counts.stable, 0.99);
+  return canary === null || stable === null ? null : `canary ${canary}, stable ${stable}`;
 };
 
 const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: MetricState, now: Ms): string => {

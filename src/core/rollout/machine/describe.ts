@@ -2,13 +2,15 @@ import { describeCheckKind } from '../../../base/model/checks.ts';
 import type { RolloutCommand } from '../../../base/model/command.ts';
 import type { JournalEntry } from '../../../base/model/journal.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { withMetricTitle } from '../../../base/model/metric-label.ts';
+import { isPromotedOrPassed } from '../../../base/model/outcome.ts';
+import { isAbortReason } from '../../../base/model/reason.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import { isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { formatDuration, formatPodCount, formatWeight } from '../../../base/util/format.ts';
-import { shortenMessage } from '../../../base/util/shorten.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { describeCheckStatusChange } from './describe-checks.ts';
 import { describeAllMetrics, describeMetricState } from './describe-metrics.ts';
@@ -19,7 +21,7 @@ import { isDrainConfirmed } from './drain.ts';
 import { createLogEntry, joinSentences } from './log-entry.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
 import { recordRolloutEvent } from './record.ts';
-import { hasStepPassedWithoutData } from './steps.ts';
+import { hasStepEndedUnanalysed } from './steps.ts';
 import { isAwaitingApproval } from './waiting.ts';
 
 /**
@@ -76,14 +78,14 @@ const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: R
 const describeNewSuspectMetric = (before: Rollout, { verdict, dryRunFailure, name }: MetricState): string | null => {
   const previousState = before.analysis.metrics.find((metric) => metric.name === name);
   if (dryRunFailure !== null && previousState?.dryRunFailure === null)
-    return `Dry run, would have rolled back. ${name}: ${dryRunFailure.explanation}`;
+    return `Dry run, would have rolled back. ${withMetricTitle(before.plan.metrics, name, dryRunFailure.explanation)}`;
   const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
   if (!startsHolding || isWithdrawingCanary(before) || hasStageFlag(before.stage, 'omitsHoldWarning')) return null;
   // Each further weight of the slow start already logs stable's latency.
   const isLatency = before.plan.metrics.some((spec) => spec.name === name && spec.kind === 'latency');
   if (isLatency && hasStageFlag(before.stage, 'mayRepeat')) return null;
   const isStableAlone = hasStageFlag(before.stage, 'isTrafficReturn') && before.traffic.desired.canary === 0;
-  return `${isStableAlone ? 'Keeping the canary running' : 'Holding the weight'}. ${name}: ${verdict.explanation}`;
+  return `${isStableAlone ? 'Keeping the canary running' : 'Holding the weight'}. ${withMetricTitle(before.plan.metrics, name, verdict.explanation)}`;
 };
 
 const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
@@ -94,7 +96,7 @@ const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout
   if (before.phase !== 'progressing' || isPassed(before) || !isPassed(after)) return [];
   const step = after.record.steps[before.step];
   const outcome =
-    step !== undefined && hasStepPassedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
+    step !== undefined && hasStepEndedUnanalysed(after, step) ? 'Step ended without analysis' : 'Step passed';
   // The log line shows the metrics from before the next step began, because a new weight resets the request counts.
   const metrics = describeAllMetrics(recordRolloutEvent(before, event), event.now);
   return [createLogEntry(before, event.now, joinSentences(outcome, metrics))];
@@ -168,7 +170,9 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
     }
   }
   if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
-    return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
+    // The run's one error is its outcome, which follows the cleanup.
+    const level = isAbortReason(after.reason) ? 'info' : 'warning';
+    return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, level)];
   }
   if (!hasStageFlag(before.stage, 'isFallbackToCanary') && after.stage.name === 'keep-canary') {
     const isWeightUnchanged = after.traffic.desired.canary === before.traffic.desired.canary;
@@ -176,7 +180,7 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
       ? 'Traffic is unchanged'
       : 'Shifting traffic to the canary, which passed the analysis';
     const text = `Promotion stopped. ${after.reason?.text ?? ''}. ${trafficText}`;
-    return [createLogEntry(after, event.now, text, 'error')];
+    return [createLogEntry(after, event.now, text, 'warning')];
   }
   return [];
 };
@@ -208,27 +212,21 @@ const hasDrainEnded = (before: Rollout, after: Rollout): boolean => {
   );
 };
 
+/** The headline follows the log, so the end is logged at `debug` level unless its reason is new. */
 const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (isTerminalPhase(before.phase) || !isTerminalPhase(after.phase)) return [];
-  const durationText = formatDuration(event.now - after.record.startedAt);
-  const reason = after.reason?.text ?? '';
-  switch (after.phase) {
-    case 'promoted':
-      return [createLogEntry(after, event.now, `Promoted after ${durationText}`)];
-    case 'passed':
-      return [createLogEntry(after, event.now, `Passed after ${durationText}. Stable was not updated`)];
-    case 'rolled-back': {
-      // The whole reason was logged when the rollback began. An OOM kill may have been found only since then.
-      const wasLogged = before.phase === 'rolling-back' && after.reason?.cause !== 'oom-killed';
-      const images = after.plan.target.images.map(({ image }) => image);
-      const text = `Rolled back after ${durationText}. ${wasLogged ? shortenMessage(reason, images) : reason}`;
-      return [createLogEntry(after, event.now, text, 'error')];
-    }
-    case 'left':
-      return [createLogEntry(after, event.now, describePausedRollout(after, event.now), 'warning')];
-    default:
-      return [createLogEntry(after, event.now, `Halted after ${durationText}. ${reason}`, 'error')];
-  }
+  if (after.phase === 'left')
+    return [createLogEntry(after, event.now, describePausedRollout(after, event.now), 'warning')];
+  const text = `Ended as ${after.phase} after ${formatDuration(event.now - after.record.startedAt)}`;
+  const { reason } = after;
+  // An OOM kill may have been found only since the rollback began.
+  const wasReasonLogged =
+    (before.phase === 'rolling-back' || hasStageFlag(before.stage, 'isFallbackToCanary')) &&
+    reason?.text === before.reason?.text &&
+    reason?.cause !== 'oom-killed';
+  if (reason === null || isPromotedOrPassed(after.phase) || wasReasonLogged)
+    return [createLogEntry(after, event.now, text, 'debug')];
+  return [createLogEntry(after, event.now, `${text}. ${reason.text}`, isAbortReason(reason) ? 'info' : 'warning')];
 };
 
 const describePausedRollout = (rollout: Rollout, now: Ms): string => {

@@ -187,10 +187,9 @@ const checkVersionHealth = (rollout: Rollout): Reason | null => {
   if (observation.verification?.kind === 'refused')
     return createFailureReason(observation.verification.code, observation.verification.reason);
   if (isCanaryServingUsers(rollout) && observation.canary?.ready === 0) {
-    return createFailureReason(
-      'canary-not-ready',
-      `The canary has no ready pods${observation.canary.problem === null ? '' : `: ${observation.canary.problem}`}`,
-    );
+    const { problem, startFailure } = observation.canary;
+    const state = startFailure === 'CrashLoopBackOff' ? 'The canary crashed' : 'The canary has no ready pods';
+    return createFailureReason('canary-not-ready', problem === null ? state : `${state}: ${problem}`);
   }
   const endpointsFailure = isCanaryServingUsers(rollout) ? checkServiceEndpoints(rollout, observation) : null;
   if (endpointsFailure !== null) return endpointsFailure;

@@ -1,6 +1,7 @@
 // After the point of no return, both Deployments run the new version. Comparing them cannot show that it has begun to
 // fail, so a promotion would end in green without a word about it.
 
+import { getMetricTitle } from '../../../base/model/metric-label.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatRate, formatRatio } from '../../../base/util/format.ts';
 import { addRequestCounts, computeFailureRatio } from '../../analysis/samples.ts';
@@ -16,7 +17,7 @@ export const describeLateErrors = ({ plan, analysis, record }: Rollout): string 
     const counts = addRequestCounts(step.canary, step.stable);
     if (before === null || counts.failures < MIN_FAILURES) continue;
     if (computeFailureRatio(counts) < before + MIN_ERROR_RATE_RISE) continue;
-    return `Metric "${name}": ${formatRate(counts.failures, counts.requests)} of requests failed after stable was updated, up from ${formatRatio(before)} in the last step. Unless an incident explains this, run \`command: rollback\``;
+    return `${getMetricTitle(plan.metrics, name)}: ${formatRate(counts.failures, counts.requests)} of requests failed after stable was updated, up from ${formatRatio(before)} in the last step. Unless an incident explains this, run \`command: rollback\``;
   }
   return null;
 };

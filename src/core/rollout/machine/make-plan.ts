@@ -1,5 +1,6 @@
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../../base/model/default-weights.ts';
+import { getMetricEntryName } from '../../../base/model/metric-label.ts';
 import { hasRelativeThreshold, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import {
   type Calibration,
@@ -176,7 +177,7 @@ const checkStableHasTrafficToCompare = (
   // With `route: selector`, a first weight of 100% is allowed, because the step at weight 0 before it measures stable's
   // baseline.
   if (countedMetric !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
-    const message = `The first weight is 100%, so metric ${countedMetric.name} has no stable traffic to compare with`;
+    const message = `The first weight is 100%, so metric ${getMetricEntryName(countedMetric.name)} has no stable traffic to compare with`;
     const advice = 'Start with a small weight';
     return createFinding('weights-without-baseline', { where: 'weights', message, advice });
   }

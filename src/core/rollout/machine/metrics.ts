@@ -1,6 +1,7 @@
 import type { SickPod } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { getMetricTitle } from '../../../base/model/metric-label.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Observation } from '../../../base/model/observation.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -123,7 +124,7 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
     const errors = streams.find(({ latencyBound }) => latencyBound === null);
     if (errors === undefined) continue;
     const { dispersion } = withLearnedDispersion(getMetricCalibration(rollout.plan.analysis, name), errors);
-    const subject = `Metric "${name}": stable's failures come in bursts`;
+    const subject = `${getMetricTitle(rollout.plan.metrics, name)}: stable's failures come in bursts`;
     if (dispersion < MIN_LARGE_BURST_SIZE || rollout.record.warnings.some((text) => text.startsWith(subject))) continue;
     newWarnings.push(
       `${subject} of about ${formatCount(dispersion)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`,

@@ -1,6 +1,7 @@
 // A halt needs a person, so a doubtful finding against the updated stable is rechecked first. The canary is still
 // running, and serves as the control.
 
+import { withMetricTitle } from '../../../base/model/metric-label.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedInPlace } from '../../../base/model/serving.ts';
@@ -36,7 +37,7 @@ export const recheckUpdatedStable = (rollout: Rollout, reason: Reason, now: Ms):
     promotion: { hasRecheckedStable: true },
     analysis: { metrics: analysis.metrics.map((each) => ({ ...withoutEvidence(each), podAges: each.podAges })) },
   });
-  const warning = `The updated stable is compared with the canary again, because an incident or its new pods may have caused this finding. ${reason.metric}: ${metric.verdict.explanation}`;
+  const warning = `The updated stable is compared with the canary again, because an incident or its new pods may have caused this finding. ${withMetricTitle(plan.metrics, metric.name, metric.verdict.explanation)}`;
   // Requests that queued up at the higher weight would fail in the second comparison too. With `promote-at: last-step`,
   // the canary has too few pods to take all traffic meanwhile.
   const nextStage = hasPassedFirstWeight && !isStableUpdatedInPlace(plan) ? 'drain-stable' : 'return-some';

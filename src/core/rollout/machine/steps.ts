@@ -55,6 +55,17 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
 export const hasStepPassedWithoutData = ({ checks }: Rollout, { verdict, metrics }: StepRecord): boolean =>
   verdict === 'passed' && checks.load?.answeredAt == null && metrics.length > 0 && !metrics.some(hasConclusiveVerdict);
 
+/** True for a step that ended without an analysis of its requests, for lack of data or because there are no metrics. */
+export const hasStepEndedUnanalysed = (rollout: Rollout, step: StepRecord): boolean =>
+  hasStepPassedWithoutData(rollout, step) || (step.verdict === 'passed' && !canAnalyseRequests(rollout));
+
+/** False with `skip-analysis`, or if only the pods and `checks` decide. Flagger and Argo Rollouts have their own metrics. */
+export const canAnalyseRequests = ({ plan }: Rollout): boolean =>
+  plan.metrics.length > 0 ||
+  plan.analysis.logs !== undefined ||
+  plan.load !== undefined ||
+  plan.controller !== undefined;
+
 const hasConclusiveVerdict = ({ verdict, requests }: StepMetric): boolean =>
   verdict !== 'pending' && verdict !== 'ignored' && requests?.canary !== 0;
 

@@ -2,6 +2,7 @@
 // switch it fails the rollout without a long wait.
 
 import type { MetricState } from '../../../base/model/metric.ts';
+import { withMetricTitle } from '../../../base/model/metric-label.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout, Wait } from '../../../base/model/rollout.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
@@ -35,7 +36,11 @@ export const listWaitsForStableBaseline = (rollout: Rollout): readonly EvidenceW
     const stableRequests = streams[0]?.total.stable.requests ?? 0;
     if (stableRequests >= minRequests) continue;
     const shortfallText = `stable had ${formatCount(stableRequests)} of the ${formatCount(minRequests)} requests that the baseline needs`;
-    waits.push({ kind: 'evidence', metric: name, why: `${name}: ${noDataReason ?? shortfallText}` });
+    waits.push({
+      kind: 'evidence',
+      metric: name,
+      why: withMetricTitle(rollout.plan.metrics, name, noDataReason ?? shortfallText),
+    });
   }
   return waits;
 };
@@ -67,7 +72,7 @@ export const checkCanaryIdleAfterSwitch = (rollout: Rollout): Reason | null => {
       elapsedMs >= Math.max(MIN_IDLE_PERIOD_MS, plan.timings.minWindowMs) && expectedRequests >= MIN_EXPECTED_REQUESTS;
     if (!isDue || step.canary.requests > MAX_STRAY_REQUEST_RATIO * expectedRequests) continue;
     const state = `The canary served ${formatCount(step.canary.requests)} requests in the ${formatDuration(elapsedMs)} after the switch, although about ${formatCount(expectedRequests)} were expected`;
-    const text = `${name}: ${state}. Either it hangs, is not scraped, or keep-alive connections stay on stable`;
+    const text = `${withMetricTitle(plan.metrics, name, state)}. Either it hangs, is not scraped, or keep-alive connections stay on stable`;
     return { code: 'metric-no-data', metric: name, text, cause: 'no-users' };
   }
   return null;

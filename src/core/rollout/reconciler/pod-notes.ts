@@ -53,7 +53,9 @@ const readPodStateAndLog = async (
   const worstContainer = states.find(({ isHealthy }) => !isHealthy) ?? states[0];
   const note = {
     pod: pod.metadata.name,
-    state: states.map(({ name, text, restarts }) => `${name}: ${text}, ${restarts} restarts`).join('; '),
+    state: states
+      .map(({ name, text, restarts }) => `${name}: ${text}, ${restarts} restart${restarts === 1 ? '' : 's'}`)
+      .join('; '),
   };
   if (worstContainer === undefined || !readsLogs) return { ...note, logLines: [] };
   const ref = createObjectRef(POD, pod.metadata.namespace ?? '', pod.metadata.name);

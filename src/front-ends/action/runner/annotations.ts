@@ -26,6 +26,9 @@ export interface AnnotationOptions {
   readonly failsStep: boolean;
 }
 
+export const isHeadlineAnnotated = (outcome: RunOutcome): boolean =>
+  ['rolled-back', 'aborted', 'halted'].includes(getOutcomeStatus(outcome));
+
 /**
  * Prints GitHub annotations that say why a run did not release and what to do next. Many users read only a run's
  * annotations.
@@ -35,7 +38,7 @@ export const printOutcomeAnnotations = (outcome: RunOutcome, options: Annotation
     printRejectionAnnotations(outcome, print);
   } else if (outcome.kind === 'unchanged') {
     for (const finding of outcome.findings) print(formatWarningAnnotation(finding, finding.advice ?? ''));
-  } else if (['rolled-back', 'aborted', 'halted'].includes(getOutcomeStatus(outcome))) {
+  } else if (isHeadlineAnnotated(outcome)) {
     printFailureAnnotation(outcome, options, print);
   }
   for (const finding of listUnreleasedChangeFindings(outcome))
@@ -115,7 +118,9 @@ const printFailureAnnotation = (
       ? 'See the job summary for recovery steps'
       : (getNextStepAfterRollback(getOutcomeReason(outcome)) ?? '');
   const line = toPlainText(buildReportHeadline(outcome, now, cluster ?? null));
-  print(formatWorkflowCommand(failsStep ? 'error' : 'warning', appendAdviceToMessage(line, nextStepText)));
+  // An abort fails the step so that later steps do not run, but the user asked for it.
+  const isError = failsStep && getOutcomeStatus(outcome) !== 'aborted';
+  print(formatWorkflowCommand(isError ? 'error' : 'warning', appendAdviceToMessage(line, nextStepText)));
 };
 
 const truncateAnnotations = (lines: readonly string[], level: 'error' | 'warning'): readonly string[] => {

@@ -47,7 +47,7 @@ test('treats CrashLoopBackOff as permanent after four restarts, unless another p
   expect(findPermanentStartFailure([buildCrashingPod(3)])).toBeNull();
   expect(findPermanentStartFailure([buildCrashingPod(4), READY_POD])).toBeNull();
   expect(findPermanentStartFailure([buildCrashingPod(4)])).toBe(
-    'container web: CrashLoopBackOff: exited 5 times, last exit code 137',
+    'container web: CrashLoopBackOff: crashed 5 times, last exit code 137',
   );
 });
 
