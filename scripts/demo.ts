@@ -1,10 +1,12 @@
 // `npm run demo` runs examples/gateway-api twice: with a good version, and with one that breaks a single URL path. The
 // cluster, Prometheus, GitHub and users are simulated in this process, in virtual time.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { formatCount, formatDuration } from '../src/base/util/format.ts';
+import { formatCount } from '../src/base/util/format.ts';
 import { runAction } from '../src/front-ends/action/program.ts';
 import { startActionProcess } from '../src/front-ends/action/start.ts';
+import { markdownToPlainText } from '../src/report/plain-text.ts';
 import type { Scenario } from '../test/sandbox/app/scenario.ts';
 import { readExample } from '../test/sandbox/examples/folder.ts';
 import { EXAMPLE_COMMIT, runWithExample } from '../test/sandbox/examples/run-example.ts';
@@ -12,6 +14,7 @@ import { buildPushEvent } from '../test/sandbox/github/events.ts';
 import { startVirtualTime } from '../test/sandbox/virtual/index.ts';
 
 const REPORTS_FOLDER = join(import.meta.dirname, '../demo-reports');
+const FIRST_TABLE = /(?:^\|.*\n)+/m;
 
 interface DemoRelease extends Scenario {
   readonly title: string;
@@ -38,13 +41,15 @@ const runDemoRelease = (release: DemoRelease): Promise<void> =>
     if (run === undefined || status !== release.expect) throw new Error(`Expected ${release.expect}, got ${status}`);
     const report = join(REPORTS_FOLDER, `${release.name}.md`);
     writeFileSync(report, run.summary);
-    printLine(`\nResult: ${status} after ${formatDuration(run.durationMs)} of simulated time.`);
-    printLine(`The new version broke ${formatCount(harmed)} of ${formatCount(users - before.users)} user requests.`);
+    printLine(`\n${markdownToPlainText(FIRST_TABLE.exec(run.summary)?.[0] ?? '')}\n`);
+    const requests = `${formatCount(harmed)} of ${formatCount(users - before.users)}`;
+    printLine(`The new version broke ${requests} requests that would otherwise have worked.`);
     printLine(`Report: ${relative(process.cwd(), report)}`);
   });
 
 mkdirSync(REPORTS_FOLDER, { recursive: true });
-printLine('Playing examples/gateway-api on a simulated cluster: 3 pods, 50 requests/s, a baseline error rate of 0.5%.');
+printLine('Two releases of examples/gateway-api, on a simulated cluster and clock.');
+printLine('The app has 3 pods, gets 50 requests/s, and usually fails 0.5% of them.');
 const virtual = await startVirtualTime(() => runAction(startActionProcess()));
 for (const [index, release] of RELEASES.entries()) {
   printLine(`\n━━ ${index + 1}/${RELEASES.length}: ${release.title} ━━\n`);
