@@ -8,7 +8,6 @@ import { COMMENT_VIEWPORT, showMarkdown } from './markdown.ts';
 
 const PICTURES = [
   ['report.png', 'promoted.md', 'light'],
-  ['report-dark.png', 'promoted.md', 'dark'],
   ['report-rolled-back.png', 'rolled-back.md', 'light'],
   ['live-view.png', 'live-view.html', 'dark'],
   ['chat.png', 'chat.html', 'light'],

@@ -104,7 +104,7 @@ const playReleases = async (sandbox: Sandbox): Promise<void> => {
       ...receivers.inputs,
       image,
       prometheus: sandbox.prometheus.url,
-      metrics: '- preset: http',
+      metrics: '- preset: auto',
     });
     saveFile(`${release.status}.md`, sandbox.github.comments.at(-1)?.body ?? '');
     await sleep(120_000);
