@@ -11,6 +11,7 @@ import { HEARTBEAT_INTERVAL_MS } from '../../base/model/journal.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { OpenRollout, StateStore } from '../../base/ports/state-store.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
+import { formatDuration } from '../../base/util/format.ts';
 import { asRecord } from '../../base/util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import type { JobDependencies } from '../../core/rollout/run.ts';
@@ -135,14 +136,20 @@ export const waitForRelatedRollouts = async (
     const { name } = blocker.deployment;
     const subject = `Deployment ${name} is part of this release, and its rollout`;
     const limitMs = isLive ? Math.max(spec.lockWaitMs, spec.timeoutMs) : spec.lockWaitMs;
-    if (cancelSignal.aborted || now - startedAt >= limitMs) {
+    const remainingMs = startedAt + limitMs - now;
+    if (cancelSignal.aborted || remainingMs <= 0) {
       if (isLive) return problem(`${subject} is still running`);
       return problem(
         `${subject} is unfinished. Finish it, or end it with \`command: abort\` and \`deployment: ${name}\``,
       );
     }
     if (loggedAt === null || now - loggedAt >= HEARTBEAT_INTERVAL_MS) {
-      input.log({ at: now, group: 'Lock', level: 'info', text: `${subject} is open. Waiting for it to end` });
+      input.log({
+        at: now,
+        group: 'Lock',
+        level: 'info',
+        text: `${subject} is open. Waiting up to ${formatDuration(remainingMs)} for it to end`,
+      });
       loggedAt = now;
     }
     await clock.sleepUntil(now + POLL_INTERVAL_MS, cancelSignal).catch(() => undefined);

@@ -254,21 +254,20 @@ export const withWarningsAboutUnverifiedPromotion = (release: TrackedRelease): T
 };
 
 /** Formats the controller's status, with the action's own metrics while it analyses them. */
-const formatHeartbeat = (rollout: Rollout, now: Ms): string => {
+const formatHeartbeat = (rollout: Rollout, now: Ms, endsAt: Ms): string => {
   const metrics = rollout.phase === 'progressing' ? describeAllMetrics(rollout, now) : '';
-  return metrics === '' ? describeControllerStatus(rollout) : `${describeControllerStatus(rollout)}. ${metrics}`;
+  const status = `${describeControllerStatus(rollout)}. This job follows it for up to ${formatDuration(endsAt - now)} more`;
+  return metrics === '' ? status : `${status}. ${metrics}`;
 };
 
 /**
  * Creates a function that logs a release's changes, plus a heartbeat once a minute. It also updates progress reports,
  * such as the pull request comment, when the status changes.
  */
-const createProgressReporter = ({
-  log,
-  onMilestone,
-  onRolloutUpdate,
-  clock,
-}: ControllerContext): ((rollout: Rollout) => void) => {
+const createProgressReporter = (
+  { log, onMilestone, onRolloutUpdate, clock }: ControllerContext,
+  { endsAt }: WatchLimits,
+): ((rollout: Rollout) => void) => {
   let previousRollout: Rollout | null = null;
   let lastEntry: JournalEntry | null = null;
   let lastReport = { turn: '', details: '', at: 0 };
@@ -276,7 +275,7 @@ const createProgressReporter = ({
     const now = clock.now();
     const entries = [...buildExternalControllerLogEntries(previousRollout, rollout)];
     if (entries.length === 0 && lastEntry !== null && now - lastEntry.at >= HEARTBEAT_INTERVAL_MS)
-      entries.push({ at: now, group: lastEntry.group, level: 'info', text: formatHeartbeat(rollout, now) });
+      entries.push({ at: now, group: lastEntry.group, level: 'info', text: formatHeartbeat(rollout, now, endsAt) });
     for (const entry of entries) log(entry);
     lastEntry = entries.at(-1) ?? lastEntry;
     previousRollout = rollout;
@@ -334,7 +333,7 @@ export const followControllerRelease = async (
   initialRelease: TrackedRelease,
   limits: WatchLimits,
 ): Promise<JobResult> => {
-  const reportProgress = createProgressReporter(input);
+  const reportProgress = createProgressReporter(input, limits);
   let release = initialRelease;
   let lastSnapshotWithPods = initialRelease.snapshot;
   let statusChangedAt = input.clock.now();

@@ -4,6 +4,7 @@ import { formatObjectRef } from '../../base/kube/refs.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import { rejectInvalidConfig, rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
+import { formatDuration } from '../../base/util/format.ts';
 import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
 import { type ControllerPoll, logForController } from './context.ts';
 import { buildControllerPlanOutcome, runControllerPreflight } from './preflight.ts';
@@ -30,13 +31,13 @@ const runPreflightAfterControllerCatchesUp: typeof runControllerPreflight = asyn
   if (preflightResult.kind !== 'unchanged' || input.spec.command === 'plan') return preflightResult;
   const { snapshot } = preflightResult;
   if (snapshot.controller.mayHaveMissed?.(snapshot) !== true) return preflightResult;
-  logForController(
-    input,
-    `The pod template differs from stable's. Waiting one interval for ${snapshot.controller.title} to start a release`,
-  );
   const waitMs = Math.min(
     snapshot.controller.minPollIntervalMs(snapshot) + 2 * CONTROLLER_POLL_MS,
     input.spec.timeoutMs,
+  );
+  logForController(
+    input,
+    `The pod template differs from stable's. Waiting ${formatDuration(waitMs)} for ${snapshot.controller.title} to start a release`,
   );
   await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelSignal).catch(() => undefined);
   return runControllerPreflight(input, initialSnapshot);

@@ -15,7 +15,7 @@ import {
   type ReleaseNote,
 } from '../../base/model/controller-note.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
-import { formatDuration } from '../../base/util/format.ts';
+import { formatDuration, formatTime } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { getRevisionAnnotation, listPodTemplateImages, podTemplateMatchesRevision } from './adapters/shared.ts';
@@ -70,6 +70,7 @@ const waitUntilReleaseCanStart = async (
   const where = formatObjectRef(preflight.snapshot.ref);
   let previousSnapshot = preflight.snapshot;
   let lastMessage = '';
+  const giveUpAt = releaseAnnotation.startedAt + releaseAnnotation.timings.timeoutMs;
   while (!input.cancelSignal.aborted) {
     const pollResponse = await pollController(input, markSnapshotStale(previousSnapshot));
     if (pollResponse.kind === 'missing') return problem(toApiErrorFinding(pollResponse, where, input.cluster.server));
@@ -77,7 +78,7 @@ const waitUntilReleaseCanStart = async (
     if (pollResponse.kind === 'ok' && blocker === null && !input.cancelSignal.aborted)
       return ok({ snapshot: pollResponse.value, previousSnapshot });
     if (pollResponse.kind === 'ok') previousSnapshot = pollResponse.value;
-    if (input.clock.now() - releaseAnnotation.startedAt >= releaseAnnotation.timings.timeoutMs)
+    if (input.clock.now() >= giveUpAt)
       return problem(
         createFinding('controller-start-timeout', {
           where,
@@ -86,7 +87,7 @@ const waitUntilReleaseCanStart = async (
       );
     if (input.cancelSignal.aborted) break;
 
-    const message = `Waiting for ${blocker}`;
+    const message = `Waiting for ${blocker}, until ${formatTime(giveUpAt)} at most`;
     if (message !== lastMessage) {
       lastMessage = message;
       logForController(input, message);

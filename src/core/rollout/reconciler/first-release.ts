@@ -345,7 +345,8 @@ const awaitDeploymentReady = async (
       const wait = { now: clock.now(), timeoutMs: spec.readyTimeoutMs };
       const warnings = await readPodWarnings(cluster, pods, wait);
       podProblem = describeUnreadyDeployment(name, deployment, listPodTroubles(pods, warnings)[0]);
-      if (podProblem !== lastLogged) logFirstReleaseInfo(input, podProblem);
+      if (podProblem !== lastLogged)
+        logFirstReleaseInfo(input, `${podProblem}. Waits up to ${formatDuration(until - clock.now())} more`);
       lastLogged = podProblem;
       const startError = findPermanentStartFailure(pods, { ...wait, warnings });
       if (startError !== null) return buildFailure('canary-not-ready', `The pods cannot start: ${startError}`);
