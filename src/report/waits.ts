@@ -1,13 +1,15 @@
 // Reports what an open rollout is waiting for, and for how long.
 
+import { isWaitingForGroup, listMembers } from '../base/model/group.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import { findRunningControl } from '../base/model/recheck.ts';
 import type { Rollout, Wait } from '../base/model/rollout.ts';
 import { findStableRequirement } from '../base/model/serving.ts';
+import { hasStageFlag } from '../base/model/stages.ts';
 import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import type { BasisPoints, Ms } from '../base/util/units.ts';
-import { isAwaitingApproval } from '../core/rollout/status.ts';
+import { findWaitDeadline, isAwaitingApproval, isWaitNoticeable, type WaitDeadline } from '../core/rollout/status.ts';
 import { describeCanaryCleanup, describeWaysToSendCommand } from './commands.ts';
 import {
   boldText,
@@ -49,10 +51,10 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
   switch (wait.kind) {
     case 'paused':
       return [
-        inlineText`Paused ${formatPausedBy(wait.by)} since ${formatUtcTimeToSecond(wait.since, now)}. ${describeAnalysisDuringWait(rollout)} To continue, use ${describeWaysToSendCommand(rollout, 'resume')}. Otherwise it is rolled back at ${formatUtcTimeToMinute(getPauseDeadline(rollout, wait.since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.policy.holdMs)}).`,
+        inlineText`Paused ${formatPausedBy(wait.by)} since ${formatUtcTimeToSecond(wait.since, now)}. ${describeAnalysisDuringWait(rollout)} To continue, use ${describeWaysToSendCommand(rollout, 'resume')}. Otherwise it is rolled back at ${describeExpiry(rollout, wait, now)}.`,
       ];
     case 'approval':
-      return [describePendingApproval(rollout, wait.since, now)];
+      return [describePendingApproval(rollout, wait, now)];
     case 'no-data':
       return isInHeadline
         ? []
@@ -75,12 +77,30 @@ const describeAnalysisDuringWait = (rollout: Rollout): string => {
   return 'The analysis continues at this weight, and can still trigger a rollback.';
 };
 
+type WaitForPerson = Extract<Wait, { kind: 'paused' | 'approval' }>;
+
+/** Returns when a pause or a request for approval expires, and by which input. `timeout` may come first. */
+const findExpiry = (
+  rollout: Rollout,
+  { kind, since }: WaitForPerson,
+  now: Ms,
+): { at: Ms; input: string; limitMs: Ms } => {
+  const { policy, timings } = rollout.plan;
+  const deadline = findWaitDeadline(rollout, now);
+  if (deadline?.code === 'timeout') return { at: deadline.at, input: 'timeout', limitMs: timings.timeoutMs };
+  if (kind === 'paused') return { at: getPauseDeadline(rollout, since), input: 'hold', limitMs: policy.holdMs };
+  return { at: getApprovalDeadline(rollout, since), input: 'approval-timeout', limitMs: policy.approval.timeoutMs };
+};
+
+const describeExpiry = (rollout: Rollout, wait: WaitForPerson, now: Ms): InlineText => {
+  const { at, input, limitMs } = findExpiry(rollout, wait, now);
+  return inlineText`${formatUtcTimeToMinute(at, now)} (${inlineCode(input)}: ${formatDuration(limitMs)})`;
+};
+
 const MAX_APPROVERS_SHOWN = 20;
 
-const describePendingApproval = (rollout: Rollout, since: Ms, now: Ms): InlineText => {
-  const { timeoutMs } = rollout.plan.policy.approval;
-  return inlineText`The step at ${formatWeight(rollout.traffic.desired.canary)} has been waiting for approval since ${formatUtcTimeToSecond(since, now)}. Approvers: ${describeApprovers(rollout)}. To approve, use ${describeWaysToSendCommand(rollout, 'resume')}. ${describeAnalysisDuringWait(rollout)} Without approval it is rolled back at ${formatUtcTimeToMinute(getApprovalDeadline(rollout, since), now)} (${inlineCode('approval-timeout')}: ${formatDuration(timeoutMs)}).`;
-};
+const describePendingApproval = (rollout: Rollout, wait: WaitForPerson, now: Ms): InlineText =>
+  inlineText`The step at ${formatWeight(rollout.traffic.desired.canary)} has been waiting for approval since ${formatUtcTimeToSecond(wait.since, now)}. Approvers: ${describeApprovers(rollout)}. To approve, use ${describeWaysToSendCommand(rollout, 'resume')}. ${describeAnalysisDuringWait(rollout)} Without approval it is rolled back at ${describeExpiry(rollout, wait, now)}.`;
 
 const describeApprovers = ({ plan }: Rollout): InlineText => {
   const { approvers, selfApproval } = plan.policy.approval;
@@ -161,19 +181,37 @@ export const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
     pausedBetweenJobsMs === 0 ? '' : `, ${formatDuration(pausedBetweenJobsMs)} of it between jobs`;
   if (finishedAt !== null)
     return `${formatClockMinute(startedAt)} to ${formatUtcTimeToMinute(finishedAt, startedAt)}${betweenJobsNote}`;
+  return `since ${formatUtcTimeToMinute(startedAt, now)} (${formatDuration(getRolloutElapsedMs(rollout, now))}${betweenJobsNote})${describeTimeLeft(rollout, now)}`;
+};
+
+const formatWaitDeadline = ({ at, outcome }: WaitDeadline, now: Ms): string =>
+  `waits until ${formatUtcTimeToMinute(at, now)} at most, then ${outcome}`;
+
+/** The estimate of the remaining time would stand still during a wait, so the wait's deadline replaces it. */
+const describeTimeLeft = (rollout: Rollout, now: Ms): string => {
+  // The headline gives the deadline of a step that is held.
+  if (rollout.phase === 'progressing' && rollout.control.waits.length > 0) return '';
+  const [deadline] = listMembers(rollout)
+    .filter((member) => !isWaitingForGroup(member))
+    .filter(
+      (member) =>
+        member.control.waits.length > 0 ||
+        hasStageFlag(member.stage, 'announcesDeadline') ||
+        isWaitNoticeable(member, now),
+    )
+    .flatMap((member) => findWaitDeadline(member, now) ?? [])
+    .toSorted((a, b) => a.at - b.at);
+  if (deadline !== undefined) return `, ${formatWaitDeadline(deadline, now)}`;
   const remainingMs = estimateRemainingRolloutMs(rollout);
-  const remainingText = remainingMs === null ? '' : `, at least ${formatDuration(remainingMs)} left`;
-  return `since ${formatUtcTimeToMinute(startedAt, now)} (${formatDuration(getRolloutElapsedMs(rollout, now))}${betweenJobsNote})${remainingText}`;
+  return remainingMs === null ? '' : `, at least ${formatDuration(remainingMs)} left`;
 };
 
 /**
  * Estimates the rollout's remaining time from the remaining step intervals, plus the analysis of the updated stable.
- * Returns null if the rollout is not in its steps, or waits for a person.
+ * Returns null if the rollout is not in its steps, or waits for other Deployments.
  */
 const estimateRemainingRolloutMs = (rollout: Rollout): Ms | null => {
-  // The remaining time cannot be estimated while the rollout is paused or waiting for approval.
-  const isWaitingForPerson = rollout.control.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');
-  if (rollout.phase !== 'progressing' || rollout.control.isSampleOnly || isWaitingForPerson) return null;
+  if (rollout.phase !== 'progressing' || rollout.control.isSampleOnly || isWaitingForGroup(rollout)) return null;
   const step = getLatestStepRecord(rollout);
   const laterStepsMs = rollout.plan.steps
     .slice(rollout.record.steps.length)
@@ -185,16 +223,21 @@ const estimateRemainingRolloutMs = (rollout: Rollout): Ms | null => {
 export const formatStepPosition = (rollout: Rollout): string =>
   `step ${Math.max(1, rollout.step + 1)} of ${Math.max(rollout.plan.steps.length, rollout.step + 1)}`;
 
+const describeHoldDeadline = (rollout: Rollout, now: Ms): string => {
+  const deadline = findWaitDeadline(rollout, now);
+  return deadline === null ? '' : ` · ${formatWaitDeadline(deadline, now)}`;
+};
+
 export const describeHoldReason = (rollout: Rollout, wait: Wait, weight: BasisPoints, now: Ms): InlineText => {
   switch (wait.kind) {
     case 'no-data':
-      return inlineText`held at ${formatWeight(weight)}: no data for ${inlineCode(wait.metric)} from the canary for ${formatDuration(now - wait.since)}`;
+      return inlineText`held at ${formatWeight(weight)}: no data for ${inlineCode(wait.metric)} from the canary for ${formatDuration(now - wait.since)}${describeHoldDeadline(rollout, now)}`;
     case 'evidence':
-      return inlineText`held at ${formatWeight(weight)}: ${toHeadlineClause(wait.why, now)}`;
+      return inlineText`held at ${formatWeight(weight)}: ${toHeadlineClause(wait.why, now)}${describeHoldDeadline(rollout, now)}`;
     case 'paused':
-      return inlineText`paused at ${formatWeight(weight)} ${formatPausedBy(wait.by)} · rolls back at ${formatUtcTimeToMinute(getPauseDeadline(rollout, wait.since), now)} unless resumed · ${formatStepPosition(rollout)}`;
+      return inlineText`paused at ${formatWeight(weight)} ${formatPausedBy(wait.by)} · rolls back at ${formatUtcTimeToMinute(findExpiry(rollout, wait, now).at, now)} unless resumed · ${formatStepPosition(rollout)}`;
     case 'approval':
-      return inlineText`waiting for approval at ${formatWeight(weight)}${areAllMetricsPassing(rollout) ? ', healthy so far' : ''} · rolls back at ${formatUtcTimeToMinute(getApprovalDeadline(rollout, wait.since), now)} unless approved · ${formatStepPosition(rollout)}`;
+      return inlineText`waiting for approval at ${formatWeight(weight)}${areAllMetricsPassing(rollout) ? ', healthy so far' : ''} · rolls back at ${formatUtcTimeToMinute(findExpiry(rollout, wait, now).at, now)} unless approved · ${formatStepPosition(rollout)}`;
   }
 };
 

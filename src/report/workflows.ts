@@ -4,6 +4,7 @@ import { describeCheckKind, isJobCheck, type RequestedCheck } from '../base/mode
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
+import { getCheckDeadline } from '../core/rollout/status.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import {
   buildWorkflowRunLink,
@@ -14,7 +15,7 @@ import {
   inlineText,
   toMarkdown,
 } from './inline.ts';
-import { formatIsoTimestamp } from './numbers.ts';
+import { formatIsoTimestamp, formatUtcTimeToMinute } from './numbers.ts';
 
 /** Describes which check workflows and Jobs will be started, when, and how long each may take. */
 export const describePlannedCheckWorkflows = ({ workflows = [], capabilities }: Plan): readonly InlineText[] =>
@@ -48,14 +49,19 @@ const buildLinkToCheckWorkflowRun = ({ run }: RequestedCheck): InlineText =>
  * Lists the workflow and Job checks that are currently testing the canary. The report shows them because a check's run
  * may be waiting for a person's approval.
  */
-export const describeRunningChecks = ({ checks: { workflows = [] }, phase }: Rollout): readonly string[] =>
+export const describeRunningChecks = ({ checks: { workflows = [] }, phase, plan }: Rollout): readonly string[] =>
   workflows
     .filter(({ endedAt }) => endedAt === null && ['preparing', 'progressing'].includes(phase))
     .map((check) => {
       const run = check.run === null ? EMPTY_INLINE_TEXT : inlineText` (${buildLinkToCheckWorkflowRun(check)})`;
       const reasonText = check.why === null ? EMPTY_INLINE_TEXT : inlineText`: ${inlineMessage(check.why)}`;
+      const planned = plan.workflows?.find(({ file }) => file === check.file);
+      const deadlineText =
+        planned === undefined
+          ? ''
+          : ` Unless it passes by ${formatUtcTimeToMinute(getCheckDeadline(planned, check), check.requestedAt)}, the canary is rolled back.`;
       return toMarkdown(
-        inlineText`The ${describeCheckKind(check)} ${inlineCode(check.file)} is testing the canary${run}${reasonText}.`,
+        inlineText`The ${describeCheckKind(check)} ${inlineCode(check.file)} is testing the canary${run}${reasonText}.${deadlineText}`,
       );
     });
 

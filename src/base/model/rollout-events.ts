@@ -17,6 +17,8 @@ import type { WholeReleaseProgress } from './whole-release.ts';
 export interface WholeReleaseAdvance {
   readonly progress: WholeReleaseProgress;
   readonly waitingFor: string | null;
+  /** How much longer the task waits. Unset if it has no limit of its own. */
+  readonly remainingMs?: Ms | undefined;
   /** Stable's pod template, as Helm wrote it. */
   readonly template?: Json;
   /** Why stable cannot be updated. If set, the promotion is undone. */

@@ -92,6 +92,8 @@ const stageSchema = z.object({
   countedUntil: instantSchema,
   /** When this rollout last waited for the other Deployments of its release. The stage's timeout restarts then. */
   waitedForGroupAt: instantSchema.exactOptional(),
+  /** When the waiting task, such as a migration, gives up. It is only shown, because the task enforces its own limit. */
+  taskDeadline: instantSchema.exactOptional(),
 });
 export type Stage = Infer<typeof stageSchema>;
 

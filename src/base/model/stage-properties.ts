@@ -221,6 +221,8 @@ export interface StageProperties {
    * later. If it is slow, it still appears in the log's periodic heartbeat line.
    */
   readonly logsAtDebugLevel?: true;
+  /** True if the stage usually takes a while, so that its log line and the report give its deadline from the start. */
+  readonly announcesDeadline?: true;
   /**
    * True if the log's periodic heartbeat line includes the metrics during the stage, because they describe the current
    * weight.

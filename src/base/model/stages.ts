@@ -114,6 +114,7 @@ const STAGES = {
     metricsMode: 'off',
     readsPods: true,
     reportsCanaryStartErrors: true,
+    announcesDeadline: true,
     describe: ({ plan, observation }) =>
       observation?.canary?.disruption === undefined ? describeCanaryStart(plan.target) : 'Waiting for new canary pods',
   },
@@ -126,7 +127,12 @@ const STAGES = {
     describe: ({ plan }) =>
       `Running HTTP checks against the canary: ${plan.smokeTests?.map(({ path }) => path).join(', ')}`,
   },
-  'preview-ready': { section: 'canaryStart', metricsMode: 'off', describe: () => 'Waiting for the preview pod' },
+  'preview-ready': {
+    section: 'canaryStart',
+    metricsMode: 'off',
+    announcesDeadline: true,
+    describe: () => 'Waiting for the preview pod',
+  },
   'open-preview': {
     section: 'canaryStart',
     metricsMode: 'off',
@@ -177,6 +183,7 @@ const STAGES = {
     stopsIfPaused: 'before-new-step',
     scalesCanaryFor: 'step',
     reportsCanaryStartErrors: true,
+    announcesDeadline: true,
     describe: (start) => {
       const pods = formatPodCount(start.plannedStep?.canaryReplicas ?? 0);
       return needsCanaryScaleUp(start) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
@@ -257,6 +264,7 @@ const STAGES = {
   'control-start': {
     ...CONTROL_STAGE,
     readsPods: true,
+    announcesDeadline: true,
     describe: ({ plan }) => `Starting the old version in Deployment ${plan.target.canaryDeployment}`,
   },
   control: {
@@ -271,6 +279,7 @@ const STAGES = {
   'control-end': {
     ...CONTROL_STAGE,
     readsPods: true,
+    announcesDeadline: true,
     describe: ({ plan }) => `Starting the new version in Deployment ${plan.target.canaryDeployment} again`,
   },
 
@@ -285,6 +294,7 @@ const STAGES = {
     stopsIfPaused: 'below-all-traffic',
     scalesCanaryFor: 'all-traffic',
     reportsCanaryStartErrors: true,
+    announcesDeadline: true,
     describe: ({ endOfStepsText }) => `${endOfStepsText}. Checking that the canary has enough pods for all traffic`,
   },
   'all-traffic': {
@@ -340,6 +350,7 @@ const STAGES = {
     awaitsUserDeploy: true,
     isOutOfSequence: true,
     mayFailOver: true,
+    announcesDeadline: true,
     describe: ({ plan }) => `Waiting for Deployment ${plan.target.deployment} to run the analysed version`,
   },
   'update-stable': {
@@ -380,6 +391,7 @@ const STAGES = {
     mayFailOver: true,
     omitsHoldWarning: true,
     isReportedAsStableUpdate: true,
+    announcesDeadline: true,
     describe: () => 'Waiting for stable to roll out',
   },
   'revert-stable': {
@@ -389,6 +401,7 @@ const STAGES = {
     readsPods: true,
     isOutOfSequence: true,
     mayFailOver: true,
+    announcesDeadline: true,
     describe: ({ observation, plan }) =>
       observation?.stable?.hasNewVersion === true
         ? `Reverting Deployment ${plan.target.deployment} to the old version`
@@ -465,6 +478,7 @@ const STAGES = {
     isFallbackToCanary: true,
     isOutOfSequence: true,
     scalesCanaryFor: 'all-traffic',
+    announcesDeadline: true,
     describe: () => 'Scaling the canary for all traffic',
   },
 
@@ -509,6 +523,7 @@ const STAGES = {
     keepsVerifiedWeight: true,
     awaitsScrape: true,
     omitsHoldWarning: true,
+    announcesDeadline: true,
     describe: () => 'Draining the canary',
   },
   'restore-route': {

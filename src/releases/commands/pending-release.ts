@@ -9,6 +9,7 @@ import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/mod
 import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
+import { formatDuration } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { type JobDependencies, loadReleaseState, releaseLock, renewLeaseUntilAborted } from '../../core/rollout/run.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
@@ -71,7 +72,9 @@ const waitForHelmRevisionRecovery = async (
     });
   let recovery = await tryRecoverRevision();
   if (recovery.kind === 'waiting')
-    logInfo(`Waiting for ${recovery.why}. The Helm of an interrupted run may still be running`);
+    logInfo(
+      `Waiting for ${recovery.why} (up to ${formatDuration(recovery.remainingMs)}). The Helm of an interrupted run may still be running`,
+    );
   while (recovery.kind === 'waiting' && !cancelSignal.aborted) {
     await sleepUncancelled(clock, POLL_INTERVAL_MS);
     recovery = await tryRecoverRevision();

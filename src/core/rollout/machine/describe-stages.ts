@@ -4,9 +4,11 @@ import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { StageStart } from '../../../base/model/stage-properties.ts';
 import { getStageProperties, hasStageFlag, needsCanaryScaleUp } from '../../../base/model/stages.ts';
+import { formatDuration } from '../../../base/util/format.ts';
 import { formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { measureStableSlowdown } from './slow-start.ts';
 import { hasStepPassedWithoutData } from './steps.ts';
+import { findWaitDeadline } from './wait-deadline.ts';
 
 const toStageStart = (rollout: Rollout): StageStart => ({
   plan: rollout.plan,
@@ -25,8 +27,13 @@ const toStageStart = (rollout: Rollout): StageStart => ({
 });
 
 /** Returns the log line for the start of the current stage, or null if the stage has none. */
-export const describeStageStart = (rollout: Rollout): string | null =>
-  getStageProperties(rollout.stage).describe?.(toStageStart(rollout)) ?? null;
+export const describeStageStart = (rollout: Rollout): string | null => {
+  const { stage } = rollout;
+  const text = getStageProperties(stage).describe?.(toStageStart(rollout)) ?? null;
+  if (text === null || !hasStageFlag(stage, 'announcesDeadline')) return text;
+  const deadline = findWaitDeadline(rollout, stage.since);
+  return deadline === null ? text : `${text} (up to ${formatDuration(deadline.at - stage.since)})`;
+};
 
 const describeEndOfSteps = (rollout: Rollout): string => {
   if (rollout.control.skipsSteps) return 'Skipping the remaining steps';

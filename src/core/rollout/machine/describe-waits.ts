@@ -11,6 +11,7 @@ import type { Ms } from '../../../base/util/units.ts';
 import { describeAllMetrics } from './describe-metrics.ts';
 import { createLogEntry, joinSentences } from './log-entry.ts';
 import { findStageDefinition } from './stage.ts';
+import { findWaitDeadline } from './wait-deadline.ts';
 import { isAwaitingApproval } from './waiting.ts';
 
 /** States the desired weight as a fact only while the router confirms it. */
@@ -20,12 +21,19 @@ export const describeConfirmedWeight = ({ traffic: { desired, verified }, observ
   return `last confirmed at ${formatWeight(confirmed)} (target ${formatWeight(desired.canary)})`;
 };
 
-/** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
+/** Returns a sentence such as "Waits up to 4m more, then rolls back", or '' if the rollout is not waiting. */
+const describeWaitDeadline = (rollout: Rollout, now: Ms): string => {
+  const deadline = isWaitingForGroup(rollout) ? null : findWaitDeadline(rollout, now);
+  return deadline === null ? '' : `Waits up to ${formatDuration(deadline.at - now)} more, then ${deadline.outcome}`;
+};
+
+/** Builds the periodic log line with the canary weight, the current activity, its deadline and the latest metrics. */
 export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
   const subject = isControlDeployed(rollout.analysis) ? "Old version in the canary's place" : 'Canary';
   const weight = `${subject} ${describeConfirmedWeight(rollout)}`;
   const metrics = hasStageFlag(rollout.stage, 'logsMetricsInHeartbeat') ? describeAllMetrics(rollout, now) : '';
-  return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
+  const activity = joinSentences(describeCurrentActivity(rollout, now), describeWaitDeadline(rollout, now));
+  return createLogEntry(rollout, now, joinSentences(`${weight}, ${activity}`, metrics));
 };
 
 const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
@@ -34,10 +42,10 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
   if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
   if (isAwaitingApproval(rollout)) return 'waiting for approval';
   if (isWaitingForGroup(rollout)) return 'waiting for the other Deployments';
+  if (rollout.control.waits.length > 0) return 'waiting for more data';
   const intervalMs = plan.steps[step]?.intervalMs ?? 0;
   if (hasStageFlag(stage, 'holdsStep') && stage.heldMs < intervalMs)
     return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;
-  if (rollout.control.waits.length > 0) return 'waiting for more data';
   return `waiting for ${findStageDefinition(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
 };
 
@@ -50,4 +58,10 @@ export const describeNewWaitsForMetricData = (
   after.control.waits
     .filter((wait) => wait.kind === 'no-data')
     .filter(({ metric }) => !before.control.waits.some((wait) => wait.kind === 'no-data' && wait.metric === metric))
-    .map(({ why }) => createLogEntry(after, event.now, `Waiting for metrics (${why})`, 'warning'));
+    .map(({ why }) => {
+      // Only the first wait has the deadline, so that a flapping second metric repeats one text, which is logged once.
+      const deadline = before.control.waits.some(({ kind }) => kind === 'no-data')
+        ? ''
+        : describeWaitDeadline(after, event.now);
+      return createLogEntry(after, event.now, joinSentences(`Waiting for metrics (${why})`, deadline), 'warning');
+    });

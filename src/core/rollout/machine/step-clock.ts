@@ -33,7 +33,7 @@ export const listActiveWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
   return waits;
 };
 
-const hasStepIntervalElapsed = (rollout: Rollout): boolean =>
+export const hasStepIntervalElapsed = (rollout: Rollout): boolean =>
   rollout.stage.heldMs >= getCurrentPlannedStep(rollout).intervalMs;
 
 /**

@@ -14,11 +14,12 @@ const TASK_POLL_INTERVAL_MS: Ms = 1_000;
  */
 export const recordWholeReleaseProgress = (
   rollout: Rollout,
-  { progress, waitingFor, template, undoReason }: WholeReleaseAdvance,
+  { progress, waitingFor, remainingMs, template, undoReason }: WholeReleaseAdvance,
   notes: readonly string[],
   now: Ms,
 ): Rollout => {
-  const { plan, stage, record } = rollout;
+  const { plan, record } = rollout;
+  const { taskDeadline: _previous, ...stage } = rollout.stage;
   const { revision } = rollout.effects;
   const updatedRollout: Rollout = updateRollout(rollout, {
     wholeRelease: progress,
@@ -29,6 +30,7 @@ export const recordWholeReleaseProgress = (
     record: { warnings: [...record.warnings, ...notes] },
     stage: {
       ...stage,
+      ...(remainingMs !== undefined && { taskDeadline: now + remainingMs }),
       countedUntil: now,
       problem: waitingFor,
       problemCode: null,

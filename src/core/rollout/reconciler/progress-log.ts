@@ -6,6 +6,7 @@ import type { Ms } from '../../../base/util/units.ts';
 import { buildEventLogEntries } from '../machine/describe.ts';
 import { buildHeartbeatEntry } from '../machine/describe-waits.ts';
 import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';
+import { isWaitNoticeable } from '../machine/wait-deadline.ts';
 
 /**
  * The periodic heartbeat log line is delayed by this much if a step is about to end, because the line that ends the
@@ -22,6 +23,7 @@ export const createProgressLogger = (
   startedAt: Ms,
 ): ((before: Rollout, event: RolloutEvent, after: Rollout, recorded?: Rollout) => void) => {
   let lastShown = { at: startedAt, text: '' };
+  let announcedStageSince: Ms | null = null;
   const warnedAt = new Map<string, Ms>();
   const isRepeatedWarning = ({ level, text, at }: JournalEntry): boolean => {
     if (level !== 'warning') return false;
@@ -44,7 +46,13 @@ export const createProgressLogger = (
     }
     const isStepEnding =
       hasStageFlag(after.stage, 'holdsStep') && isAwaitingEndOfStepData(after) && after.control.waits.length === 0;
-    if (event.now - lastShown.at >= HEARTBEAT_INTERVAL_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
+    // A step that is held beyond its interval gets one early heartbeat, which says when the hold ends.
+    const isNewHold =
+      announcedStageSince !== after.stage.since &&
+      after.control.waits.some(({ kind }) => kind === 'evidence') &&
+      isWaitNoticeable(after, event.now);
+    if (isNewHold) announcedStageSince = after.stage.since;
+    if (isNewHold || event.now - lastShown.at >= HEARTBEAT_INTERVAL_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
       writeLogEntry(buildHeartbeatEntry(after, event.now));
   };
 };

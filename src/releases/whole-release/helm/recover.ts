@@ -23,7 +23,7 @@ export interface RevisionRef {
 
 export type RevisionRecovery =
   | { readonly kind: 'settled'; readonly revision: HelmRevision | null }
-  | { readonly kind: 'waiting'; readonly why: string }
+  | { readonly kind: 'waiting'; readonly why: string; readonly remainingMs: Ms }
   | { readonly kind: 'unreachable'; readonly why: string }
   /** The credentials cannot modify Helm's release storage. `advice` explains how to unblock the release manually. */
   | { readonly kind: 'blocked'; readonly advice: string };
@@ -62,19 +62,20 @@ const hasUnfinishedWorkloads = async ({ cluster }: WholeRelease, storedRevision:
   return false;
 };
 
-const mayHelmBeRunning = async (
+/** Returns for how much longer Helm may be running at most, or 0 if it must have exited. */
+const estimateRemainingHelmMs = async (
   wholeRelease: WholeRelease,
   storedRevision: StoredRevision,
   timeoutMs: Ms,
-): Promise<boolean> => {
+): Promise<Ms> => {
   const { clock, pendingRevisions } = wholeRelease;
   const now = clock.now();
   const watch = pendingRevisions.get(storedRevision.ref.name) ?? { firstSeenAt: now, lastBusyAt: now };
   const lastBusyAt = (await hasUnfinishedWorkloads(wholeRelease, storedRevision)) ? now : watch.lastBusyAt;
   pendingRevisions.set(storedRevision.ref.name, { ...watch, lastBusyAt });
-  if (now - watch.firstSeenAt < HELM_EXIT_GRACE_MS) return true;
+  if (now - lastBusyAt >= HELM_EXIT_GRACE_MS) return 0;
   const startedAt = Math.min(watch.firstSeenAt, storedRevision.startedAt || watch.firstSeenAt);
-  return now - lastBusyAt < HELM_EXIT_GRACE_MS && now - startedAt < timeoutMs + HELM_EXIT_GRACE_MS;
+  return Math.max(0, Math.max(watch.firstSeenAt, startedAt + timeoutMs) + HELM_EXIT_GRACE_MS - now);
 };
 
 const toHelmRevisionRecoveryFailure = (
@@ -113,8 +114,9 @@ export const recoverPendingRevision = async (
   const waitingResult: RevisionRecovery = {
     kind: 'waiting',
     why: `${name}, which is in ${storedRevision.value.status}`,
+    remainingMs: await estimateRemainingHelmMs(wholeRelease, storedRevision.value, timeoutMs),
   };
-  if (await mayHelmBeRunning(wholeRelease, storedRevision.value, timeoutMs)) return waitingResult;
+  if (waitingResult.remainingMs > 0) return waitingResult;
 
   const request = markRevisionFailed(storedRevision.value, revisionRef.releaseName);
   const markResult = await cluster.send(request, { dryRun: false, signal: createApiTimeout() });

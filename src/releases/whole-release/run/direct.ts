@@ -2,12 +2,14 @@
 // If the run is killed, the next run applies the remaining differences.
 
 import { sleepUncancelled } from '../../../base/calls/retry.ts';
+import { HEARTBEAT_INTERVAL_MS } from '../../../base/model/journal.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import {
   NO_WHOLE_RELEASE_PROGRESS,
   type WholeReleaseProgress,
   type WholeReleaseStep,
 } from '../../../base/model/whole-release.ts';
+import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { LockLossCheck } from '../../../core/rollout/run.ts';
 import { buildWriteReleaseRecordTask } from '../tasks/release-record.ts';
@@ -24,6 +26,7 @@ export interface DirectReleaseOptions {
 }
 
 const POLL_INTERVAL_MS: Ms = 1_000;
+const FIRST_HEARTBEAT_DELAY_MS: Ms = 5_000;
 const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
 
 interface PhaseResult {
@@ -42,6 +45,7 @@ const runReleaseTasksUntilDone = async (
   const { clock } = context.wholeRelease;
   let progress: WholeReleaseProgress = NO_WHOLE_RELEASE_PROGRESS;
   let lastResponseAt = clock.now();
+  let heartbeatAt = clock.now() + FIRST_HEARTBEAT_DELAY_MS;
   const isCancelled = (): boolean => options.cancelSignal.aborted;
   const stop = (code: Reason['code'], text: string, remainingTasks: readonly Task[] = []): PhaseResult => ({
     stopReason: appendUnfinishedTasksToFailureReason({ code, text, metric: null }, remainingTasks),
@@ -68,6 +72,12 @@ const runReleaseTasksUntilDone = async (
       return stop('cluster-unreachable', result.why, remainingTasks);
     if (clock.now() >= giveUpAt)
       return stop('timeout', `\`timeout\` expired while waiting for ${result.why}`, remainingTasks);
+    if (result.kind === 'waiting' && clock.now() >= heartbeatAt) {
+      const remainingMs = Math.min(giveUpAt - clock.now(), result.remainingMs ?? Number.POSITIVE_INFINITY);
+      const limit = Number.isFinite(remainingMs) ? ` up to ${formatDuration(remainingMs)}` : '';
+      context.log(`Waiting${limit} for ${result.why}`);
+      heartbeatAt = clock.now() + HEARTBEAT_INTERVAL_MS;
+    }
     await sleepUncancelled(clock, POLL_INTERVAL_MS);
   }
 };

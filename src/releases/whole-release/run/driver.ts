@@ -57,7 +57,8 @@ const convertTaskResultToWriteOutcome = (
   });
   if (result.kind === 'done')
     return buildDoneOutcome(progress, result.template === undefined ? {} : { template: result.template }, result.note);
-  if (result.kind === 'waiting') return buildDoneOutcome(progress, { waitingFor: result.why });
+  if (result.kind === 'waiting')
+    return buildDoneOutcome(progress, { waitingFor: result.why, remainingMs: result.remainingMs });
   if (result.kind === 'unreachable') return { kind: 'failed', code: 'cluster-unreachable', reason: result.why };
   const { reason } = result;
   // A failed task after the promotion (the `finish` step) is only recorded, and does not stop the rollout. Traffic is

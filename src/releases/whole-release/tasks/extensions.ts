@@ -57,7 +57,8 @@ const waitForSecretKeys = async (context: TaskContext, ref: ObjectRef, elapsedMs
   const missingKeys = listGeneratedSecretKeys(source.value).filter((key) => !(key in asRecord(secret.value?.['data'])));
   if (missingKeys.length === 0) return TASK_DONE;
   const why = `${formatObjectName(ref)} to write ${missingKeys.join(', ')} to Secret ${name}`;
-  if (elapsedMs < context.readyTimeoutMs) return { kind: 'waiting', why };
+  const remainingMs = context.readyTimeoutMs - elapsedMs;
+  if (remainingMs > 0) return { kind: 'waiting', why, remainingMs };
   return createTaskFailure('canary-not-ready', `Timed out waiting for ${why}. Check its events and its controller`);
 };
 

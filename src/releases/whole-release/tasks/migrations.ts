@@ -131,7 +131,7 @@ export const predictHookContent = async (
 
 const waitOrTimeOut = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
   elapsedMs < limitMs
-    ? { kind: 'waiting', why }
+    ? { kind: 'waiting', why, remainingMs: limitMs - elapsedMs }
     : createTaskFailure('migration-failed', `Timed out waiting for ${why}`);
 
 const hasJobJustEnded = (job: KubeObject, now: Ms): boolean =>
@@ -266,14 +266,16 @@ const waitForMigrationEnd = async (
       `${name} ${why ?? 'failed'}${deleteOn.includes('failed') ? '' : logs}`,
     );
   }
-  if (state === 'unasked' || (!isRunning && elapsedMs >= (timeoutMs ?? context.readyTimeoutMs)))
+  const remainingMs = (timeoutMs ?? context.readyTimeoutMs) - elapsedMs;
+  if (state === 'unasked' || (!isRunning && remainingMs <= 0))
     return createTaskFailure('migration-failed', `${name} did not start${cause}`);
-  if (timeoutMs !== undefined && elapsedMs >= timeoutMs)
+  if (timeoutMs !== undefined && remainingMs <= 0)
     return createTaskFailure(
       'migration-failed',
       `${name} did not finish within Helm's \`--timeout\` of ${formatDuration(timeoutMs)}${cause}`,
     );
-  return { kind: 'waiting', why: `${name}${cause}` };
+  const hasLimit = !isRunning || timeoutMs !== undefined;
+  return { kind: 'waiting', why: `${name}${cause}`, ...(hasLimit && { remainingMs }) };
 };
 
 /**

@@ -90,18 +90,19 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     if (ref.kind === DEPLOYMENT.kind && canUpdateEndWithoutLastPods(parseDeployment(live), pods, wait)) {
       const since = missingPodsSince.get(key) ?? wait.now;
       missingPodsSince.set(key, since);
-      if (wait.now - since < wait.timeoutMs) return { kind: 'waiting', why: `${name} (${why})` };
+      const remainingMs = since + wait.timeoutMs - wait.now;
+      if (remainingMs > 0) return { kind: 'waiting', why: `${name} (${why})`, remainingMs };
       missingPodsSince.delete(key);
       return { kind: 'done', note: formatMissingPodsWarning(name, why) };
     }
     // A failed list of the pods does not restart the wait.
     if (pods.length === 0 && missingPodsSince.has(key) && elapsedMs < limitMs)
-      return { kind: 'waiting', why: `${name} (${why})` };
+      return { kind: 'waiting', why: `${name} (${why})`, remainingMs: limitMs - elapsedMs };
     missingPodsSince.delete(key);
     if (readiness.kind === 'failed' || permanentFailure !== null)
       return createTaskFailure(code, `${name} did not become ready (${why})`);
     if (elapsedMs >= limitMs)
       return createTaskFailure(code, `${name} was not ready within ${formatDuration(limitMs)} (${why})`);
-    return { kind: 'waiting', why: `${name} (${why})` };
+    return { kind: 'waiting', why: `${name} (${why})`, remainingMs: limitMs - elapsedMs };
   },
 });

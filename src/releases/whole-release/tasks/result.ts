@@ -11,7 +11,8 @@ export type TaskResult =
    * stable's pod template as Helm wrote it.
    */
   | { readonly kind: 'done'; readonly note?: string; readonly failure?: Reason; readonly template?: Json }
-  | { readonly kind: 'waiting'; readonly why: string }
+  /** The task gives up after `remainingMs`, which is unset if it has no limit of its own. */
+  | { readonly kind: 'waiting'; readonly why: string; readonly remainingMs?: Ms }
   /** The task failed. `undoes` means that stable still has the old version, so the promotion is undone. */
   | { readonly kind: 'failed'; readonly reason: Reason; readonly undoes?: true }
   | { readonly kind: 'unreachable'; readonly why: string };

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
+import { listBrokenDeadlines } from './announced-deadlines.ts';
 import {
   AUTOSCALED_TARGET,
   buildThreeStepPlan,
@@ -14,7 +15,7 @@ import {
 } from './plan.ts';
 import { renderRolloutTranscript } from './transcript.ts';
 import { LATENCY_HISTOGRAM_METRIC } from './verdict-builders.ts';
-import type { WalkOptions } from './walk.ts';
+import type { WalkOptions, WalkTraceEntry } from './walk.ts';
 import { NO_SIMULATED_FAULTS, type SimulatedFaults } from './world.ts';
 
 interface Scenario {
@@ -293,10 +294,13 @@ const SCENARIOS: readonly Scenario[] = [
 
 describe('transcripts of simulated rollouts', () => {
   test.each(SCENARIOS)(
-    'the simulated rollout $file matches its golden transcript',
+    'the simulated rollout $file keeps its deadlines and matches its golden transcript',
     async ({ file, plan, trouble, walk }) => {
-      const text = renderRolloutTranscript(buildThreeStepPlan(plan), { ...NO_SIMULATED_FAULTS, ...trouble }, walk);
+      const trace: WalkTraceEntry[] = [];
+      const options = { ...walk, each: (entry: WalkTraceEntry) => trace.push(entry) };
+      const text = renderRolloutTranscript(buildThreeStepPlan(plan), { ...NO_SIMULATED_FAULTS, ...trouble }, options);
 
+      expect(listBrokenDeadlines(trace)).toEqual([]);
       await expect(text).toMatchFileSnapshot(`scenarios/${file}.txt`);
     },
   );

@@ -116,6 +116,7 @@ export const renderRolloutTranscript = (plan: Plan, faults: SimulatedFaults, opt
   const { rollout, world } = runSimulatedRollout(plan, faults, {
     ...options,
     each: (trace) => {
+      options.each?.(trace);
       if (isNotableTurn(trace)) lines.push(formatTranscriptTurn(trace));
     },
   });

@@ -116,14 +116,17 @@ export const listDueCheckRequests = (rollout: Rollout, now: Ms): readonly Workfl
 /** Returns the time from which a check's `within` limit counts. Time lost to GitHub's rate limit is excluded. */
 const getCheckTimeoutStart = ({ requestedAt, rateLimitedMs = 0 }: RequestedCheck): Ms => requestedAt + rateLimitedMs;
 
+/** Returns when a check's `within` limit expires. */
+export const getCheckDeadline = ({ timeoutMs }: PlannedWorkflow, check: RequestedCheck): Ms =>
+  getCheckTimeoutStart(check) + timeoutMs;
+
 /** Returns the times at which a check must be polled next, or will time out. */
 export const listCheckWakeUpTimes = (rollout: Rollout): readonly Ms[] => {
   const times = listChecksToPoll(rollout).map(({ nextPollAt }) => nextPollAt);
   for (const plannedCheck of listRequiredChecks(rollout)) {
     const check = findRequestedCheck(rollout, plannedCheck);
     if (check === null || check.endedAt !== null) continue;
-    const timeoutStart = getCheckTimeoutStart(check);
-    times.push(timeoutStart + plannedCheck.timeoutMs, timeoutStart + RUN_APPEAR_TIMEOUT_MS);
+    times.push(getCheckDeadline(plannedCheck, check), getCheckTimeoutStart(check) + RUN_APPEAR_TIMEOUT_MS);
   }
   return times;
 };
@@ -242,7 +245,7 @@ const describeCheckFailure = (plannedCheck: PlannedWorkflow, check: RequestedChe
   const isRunMissing = check.state === 'started' && check.run === null && !isJobCheck(check);
   if (isRunMissing && now - getCheckTimeoutStart(check) >= RUN_APPEAR_TIMEOUT_MS)
     return `Check could not run (${name}): ${check.why}`;
-  if (now - getCheckTimeoutStart(check) < plannedCheck.timeoutMs) return null;
+  if (now < getCheckDeadline(plannedCheck, check)) return null;
   const why = check.why === null ? '' : `, ${check.why}`;
   const within = `within ${formatDuration(plannedCheck.timeoutMs)}${why}`;
   if (check.state === 'asked') return `Check could not run: ${name} did not start ${within}`;
