@@ -1,10 +1,12 @@
 import { createConfigFinding } from '../../src/base/findings/position.ts';
 import type { JournalEntry } from '../../src/base/model/journal.ts';
+import type { MetricState } from '../../src/base/model/metric.ts';
 import type { RunOutcome } from '../../src/base/model/outcome.ts';
 import type { Rollout } from '../../src/base/model/rollout.ts';
 import { toTrafficSplit } from '../../src/base/model/traffic.ts';
 import { updateRollout } from '../../src/base/model/update-rollout.ts';
 import type { PodNote } from '../../src/base/ports/reporter.ts';
+import { createStageState } from '../../src/core/rollout/machine/stage.ts';
 import { FIRST_RELEASE_FIXTURES } from './first-release-fixtures.ts';
 import {
   buildErrorStepMetric,
@@ -142,6 +144,13 @@ const podNotes: readonly PodNote[] = [
   },
 ];
 
+/** A hold's deadline follows from the state of its metric. */
+const buildAnalysisWithErrors = (changes: Partial<MetricState>): { metrics: MetricState[] } => ({
+  metrics: buildTestRollout().analysis.metrics.map((metric) =>
+    metric.name === 'errors' ? { ...metric, ...changes } : metric,
+  ),
+});
+
 export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   ...FIRST_RELEASE_FIXTURES,
   running: { ...buildRunningFixture(buildTestRollout()), journal: SAMPLE_JOURNAL },
@@ -171,6 +180,7 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
           }),
         ],
       },
+      analysis: buildAnalysisWithErrors({ noDataSince: toEpochMs('10:03:25') }),
       control: {
         waits: [{ kind: 'no-data', metric: 'errors', since: toEpochMs('10:03:25'), why: 'no data from the canary' }],
       },
@@ -188,6 +198,12 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
           }),
         ],
       },
+      stage: {
+        ...createStageState('bake', toEpochMs('10:02:11')),
+        heldMs: 60_000,
+        countedUntil: toEpochMs('10:03:11'),
+      },
+      analysis: buildAnalysisWithErrors({ verdict: { kind: 'pending', evidenceScore: null, explanation: '' } }),
       control: {
         waits: [
           {
