@@ -16,7 +16,7 @@ import { formatLatencyQuantile, formatMeanLatency } from '../core/analysis/figur
 import { sumLoadCounts } from '../core/analysis/load.ts';
 import { inlineText } from './inline.ts';
 import { renderMarkdownTable } from './markdown-table.ts';
-import { findStepMetric } from './subject.ts';
+import { findStepMetric, listMetricColumns } from './subject.ts';
 import { formatMetricColumnTitle, formatVersionMetricValue } from './table.ts';
 
 export type ComparisonRow = Readonly<Record<'title' | VersionRole, string>>;
@@ -43,7 +43,8 @@ const countUntilPromotion = (
   { name, total, counts }: MetricState,
   version: VersionRole,
 ): RequestCounts => {
-  if (promotion.committedAt === null) return total[version];
+  // The canary's total is also the report's Impact. Stable's would include the rechecks, unlike its other rows.
+  if (promotion.committedAt === null && (version === 'canary' || counts === undefined)) return total[version];
   if (counts !== undefined) return countResponses(counts[version], (key) => key === FAILED_KEY);
   // A large state is saved without its counts by route.
   const sumSteps = (field: keyof RequestCounts): number =>
@@ -100,8 +101,9 @@ const buildMetricRows = (rollout: Rollout, name: string): readonly ComparisonRow
 };
 
 export const listComparisonRows = (rollout: Rollout): readonly ComparisonRow[] => {
-  const names = new Set(rollout.record.steps.flatMap(({ metrics }) => metrics.map(({ name }) => name)));
-  const rows = [...names].flatMap((name) => buildMetricRows(rollout, name));
+  // The steps also have the checks of Flagger or Argo Rollouts.
+  const metrics = [...listMetricColumns(rollout), ...rollout.record.steps.flatMap((step) => step.metrics)];
+  const rows = [...new Set(metrics.map(({ name }) => name))].flatMap((name) => buildMetricRows(rollout, name));
   if (rollout.checks.load !== undefined) {
     const counts = sumLoadCounts(rollout.checks.load, 'errors');
     const title = getMetricTitle([], formatLoadMetricName('errors'));

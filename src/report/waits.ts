@@ -24,6 +24,7 @@ import { formatClockMinute, formatUtcTimeToMinute, formatUtcTimeToSecond } from 
 import { adviseKeepingStablePodReady } from './outage.ts';
 import {
   findMostUrgentWait,
+  formatMetricName,
   formatPausedBy,
   getApprovalDeadline,
   getLatestStepRecord,
@@ -59,7 +60,7 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
       return isInHeadline
         ? []
         : [
-            inlineText`No data for ${inlineCode(wait.metric)} since ${formatUtcTimeToSecond(wait.since, now)}: ${inlineMessage(wait.why)}.`,
+            inlineText`No data for ${formatMetricName(rollout.plan, wait.metric)} since ${formatUtcTimeToSecond(wait.since, now)}: ${inlineMessage(wait.why)}.`,
           ];
     case 'evidence':
       return isInHeadline ? [] : [inlineText`Also held: ${inlineMessage(wait.why)}.`];
@@ -231,7 +232,7 @@ const describeHoldDeadline = (rollout: Rollout, now: Ms): string => {
 export const describeHoldReason = (rollout: Rollout, wait: Wait, weight: BasisPoints, now: Ms): InlineText => {
   switch (wait.kind) {
     case 'no-data':
-      return inlineText`held at ${formatWeight(weight)}: no data for ${inlineCode(wait.metric)} from the canary for ${formatDuration(now - wait.since)}${describeHoldDeadline(rollout, now)}`;
+      return inlineText`held at ${formatWeight(weight)}: no data for ${formatMetricName(rollout.plan, wait.metric)} from the canary for ${formatDuration(now - wait.since)}${describeHoldDeadline(rollout, now)}`;
     case 'evidence':
       return inlineText`held at ${formatWeight(weight)}: ${toHeadlineClause(wait.why, now)}${describeHoldDeadline(rollout, now)}`;
     case 'paused':

@@ -3,18 +3,21 @@ import { getNextStepAfterRollback } from '../../base/findings/advice-by-reason.t
 import { getApiGroup } from '../../base/kube/objects.ts';
 import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { ControllerCheck, PlannedController } from '../../base/model/controller.ts';
+import { getMetricTitle } from '../../base/model/metric-label.ts';
 import type { Plan } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { describeWaysToSendCommand, isShellSafeResourceName } from '../commands.ts';
+import { renderComparisonTable } from '../comparison.ts';
 import { renderMetricDetails } from '../details.ts';
 import { buildReportSection, type ReportSection } from '../document.ts';
 import { describeUserImpact } from '../harm.ts';
 import { boldText, type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from '../inline.ts';
 import { formatUtcTimeToMinute } from '../numbers.ts';
 import { renderDryRunResults, renderRolloutNameAndVersionsLine } from '../sections.ts';
+import { formatMetricName } from '../subject.ts';
 import { renderStepTable } from '../table.ts';
 import { formatOldAndNewVersion } from '../versions.ts';
 
@@ -55,7 +58,7 @@ export const describeWhatExternalControllerRuns = (
     metrics.length === 0
       ? inlineText``
       : inlineText` While a job follows it, ${joinInline(
-          metrics.map(({ name }) => inlineCode(name)),
+          metrics.map(({ name }) => formatMetricName({ metrics }, name)),
           ', ',
         )} from the workflow can also abort it.`;
   return inlineText`${title} runs the steps and checks of ${inlineCode(formatObjectRef(object))}.${workflowMetricsNote}`;
@@ -101,7 +104,9 @@ const describeExternalControllerRelease = (
       return rollout.analysis.metrics.flatMap(({ name, noDataReason }) =>
         noDataReason === null || rollout.record.finishedAt !== null
           ? []
-          : [inlineText`${inlineCode(name)} is not being analysed: ${inlineMessage(noDataReason)}.`],
+          : [
+              inlineText`${getMetricTitle(rollout.plan.metrics, name)} is not being analysed: ${inlineMessage(noDataReason)}.`,
+            ],
       );
   }
 };
@@ -177,7 +182,8 @@ export const buildExternalControllerReportSections = (
       ...renderDryRunResults(rollout),
     ]),
     buildReportSection(null, [
-      hasSteps ? renderStepTable(displayedRollout, now) : null,
+      rollout.plan.metrics.length === 0 ? null : renderComparisonTable(rollout),
+      hasSteps ? renderStepTable(displayedRollout, now, 'short') : null,
       renderControllerChecksTable(rollout.controllerState?.status.checks ?? [], controller.title),
       renderControllerCommandsHint(rollout, controller),
     ]),

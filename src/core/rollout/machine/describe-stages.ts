@@ -5,9 +5,10 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { StageStart } from '../../../base/model/stage-properties.ts';
 import { getStageProperties, hasStageFlag, needsCanaryScaleUp } from '../../../base/model/stages.ts';
 import { formatDuration } from '../../../base/util/format.ts';
+import { shortenMessage } from '../../../base/util/shorten.ts';
 import { formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { measureStableSlowdown } from './slow-start.ts';
-import { hasStepPassedWithoutData } from './steps.ts';
+import { hasStepEndedUnanalysed } from './steps.ts';
 import { findWaitDeadline } from './wait-deadline.ts';
 
 const toStageStart = (rollout: Rollout): StageStart => ({
@@ -21,7 +22,8 @@ const toStageStart = (rollout: Rollout): StageStart => ({
   isUndoing: rollout.promotion.isUndoing,
   allTrafficText: formatAllTrafficPhrase(rollout),
   endOfStepsText: describeEndOfSteps(rollout),
-  recheckReason: rollout.analysis.rechecks?.at(-1)?.rollbackReason.text ?? '',
+  // The whole reason is logged if it leads to a rollback.
+  recheckReason: shortenMessage(rollout.analysis.rechecks?.at(-1)?.rollbackReason.text ?? ''),
   isControlDeployed: isControlDeployed(rollout.analysis),
   stableSlowdown: measureStableSlowdown(rollout),
 });
@@ -37,7 +39,7 @@ export const describeStageStart = (rollout: Rollout): string | null => {
 
 const describeEndOfSteps = (rollout: Rollout): string => {
   if (rollout.control.skipsSteps) return 'Skipping the remaining steps';
-  const count = rollout.record.steps.filter((step) => hasStepPassedWithoutData(rollout, step)).length;
+  const count = rollout.record.steps.filter((step) => hasStepEndedUnanalysed(rollout, step)).length;
   return count === 0
     ? 'All steps passed'
     : `All steps ended, ${count} of ${rollout.record.steps.length} without analysis`;

@@ -1,6 +1,7 @@
 import { LOGS_METRIC_NAME } from '../../../base/model/logs.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { withMetricTitle } from '../../../base/model/metric-label.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
@@ -56,7 +57,7 @@ export const describeMissingStableRequests = (rollout: Rollout): string | null =
     if (kind === 'measured' || onNoData === 'ignore') continue;
     const expectedRequests = (step.canary.requests + step.stable.requests) * expectedShare;
     if (step.stable.requests === 0 && expectedRequests >= MIN_MEANINGFUL_REQUESTS)
-      return `${name}: no stable requests counted yet`;
+      return withMetricTitle(rollout.plan.metrics, name, 'no stable requests counted yet');
   }
   return null;
 };
@@ -85,7 +86,12 @@ const findMetricWait = (rollout: Rollout, spec: MetricSpec, state: MetricState):
   const { verdict, noDataSince, noDataReason } = state;
   if (noDataSince !== null) {
     if (onNoData === 'ignore') return null;
-    return { kind: 'no-data', metric: name, since: noDataSince, why: `${name}: ${noDataReason ?? 'no data'}` };
+    return {
+      kind: 'no-data',
+      metric: name,
+      since: noDataSince,
+      why: withMetricTitle(rollout.plan.metrics, name, noDataReason ?? 'no data'),
+    };
   }
   const missingData = verdict.kind === 'held' ? null : describeMissingProviderData(rollout, spec, state);
   if (missingData !== null) return { kind: 'evidence', metric: name, why: missingData };
@@ -93,7 +99,7 @@ const findMetricWait = (rollout: Rollout, spec: MetricSpec, state: MetricState):
   // `on-no-data: ignore` covers insufficient data, but never a suspicious metric.
   const ignoresLackOfData = onNoData === 'ignore' && verdict.kind === 'pending';
   if (ignoresLackOfData && isStepIntervalOver(rollout) && wasSampledAtCurrentWeight(rollout, state)) return null;
-  return { kind: 'evidence', metric: name, why: `${name}: ${verdict.explanation}` };
+  return { kind: 'evidence', metric: name, why: withMetricTitle(rollout.plan.metrics, name, verdict.explanation) };
 };
 
 /** True if the metric was sampled after the current weight was verified. */
@@ -228,7 +234,12 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
     if (state.verdict.kind === 'failed') {
       const { explanation, cause } = state.verdict;
       const code = cause === 'no-users' ? 'metric-no-data' : 'metric-failed';
-      return { code, metric: spec.name, text: `${spec.name}: ${explanation}`, ...(cause && { cause }) };
+      return {
+        code,
+        metric: spec.name,
+        text: withMetricTitle(rollout.plan.metrics, spec.name, explanation),
+        ...(cause && { cause }),
+      };
     }
   }
   if (rollout.phase !== 'progressing' || !hasStageFlag(rollout.stage, 'holdsStep')) return null;

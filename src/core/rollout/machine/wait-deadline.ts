@@ -63,6 +63,15 @@ export const findWaitDeadline = (rollout: Rollout, now: Ms): WaitDeadline | null
   const { plan, step, stage, control } = rollout;
   if (plan.controller !== undefined || plan.steps[Math.max(0, step)] === undefined) return null;
   if (hasStageFlag(stage, 'holdsStep') && !hasStepIntervalElapsed(rollout) && control.waits.length === 0) return null;
+  try {
+    return searchEndOfWait(rollout, now);
+  } catch {
+    // The state machine throws on a state that it cannot continue, and a report of that state must still appear.
+    return null;
+  }
+};
+
+const searchEndOfWait = (rollout: Rollout, now: Ms): WaitDeadline | null => {
   if (predictEndOfWait(rollout, now) !== null) return null;
   // A wait that has ended stays ended, so a binary search finds the first such time.
   let stillWaitingAt = now;

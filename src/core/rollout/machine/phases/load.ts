@@ -2,6 +2,7 @@
 // when the canary has failed.
 
 import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound } from '../../../../base/model/load.ts';
+import { withMetricTitle } from '../../../../base/model/metric-label.ts';
 import type { Plan, PlannedStep } from '../../../../base/model/plan.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
@@ -121,7 +122,7 @@ export const checkLoadTestFailure = (rollout: Rollout, now: Ms): Reason | null =
   if (!shouldSendLoadTestRequests(rollout) || plan.analysis.mode === 'dry-run') return null;
   if (load.failure !== null) {
     const metric = formatLoadMetricName(load.failure.signal);
-    return { code: 'metric-failed', metric, text: `${metric}: ${load.failure.explanation}` };
+    return { code: 'metric-failed', metric, text: withMetricTitle([], metric, load.failure.explanation) };
   }
   const isDue =
     stage.name === 'load' || (hasStageFlag(stage, 'holdsStep') && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0));

@@ -1,5 +1,6 @@
 import { describeHeaderRouting } from '../../../../base/model/header-routing.ts';
 import { isCountingMatchStep } from '../../../../base/model/matched-users.ts';
+import { getMetricLabel } from '../../../../base/model/metric-label.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { toTrafficSplit } from '../../../../base/model/traffic.ts';
 import { withWarnings } from '../../../../base/model/update-rollout.ts';
@@ -25,7 +26,9 @@ const describeWaitForMatchStepMetrics = ({ plan, analysis }: Rollout): string | 
       noDataSince === null &&
       plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured' && !spec.dryRun),
   );
-  return laggingMetric === undefined ? null : `${laggingMetric.name} to report the last requests of the cohort`;
+  return laggingMetric === undefined
+    ? null
+    : `${getMetricLabel(plan.metrics, laggingMetric.name)} to report the last requests of the cohort`;
 };
 
 /**
