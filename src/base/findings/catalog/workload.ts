@@ -388,7 +388,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'gitops-owns-route': defineWarningRule(
     'owned-by-controller',
-    "A GitOps controller may reset the route's weights. Add the ignore rules from the message.",
+    "A GitOps controller may reset the route's weights. Add the ignore rules from the message. The action cannot see them, so then set `allow: gitops-owns-route`.",
   ),
   'gitops-owns-autoscaler': defineWarningRule(
     'owned-by-controller',

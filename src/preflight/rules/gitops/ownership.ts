@@ -1,6 +1,7 @@
 // Detects GitOps tools and operators that may revert the rollout's changes.
 
 import { isListedInAllowInput } from '../../../base/findings/allow.ts';
+import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { FieldPath } from '../../../base/kube/field-managers.ts';
 import { splitJsonPointer } from '../../../base/kube/json-patch.ts';
@@ -205,10 +206,17 @@ const checkGitOpsManagesCanary = ({ cache, target }: CheckContext, report: Repor
   report('gitops-owns-canary', { where, message: `${where}: ${text}`, advice, allow: 'drift' });
 };
 
+/** Reading the tool's own objects would need RBAC permissions in its namespace, which may be in another cluster. */
+const introduceIgnoreRules = (rule: RuleId, { tool }: ManagingTool): string => {
+  // Argo CD starts no self-heal during a sync (docs/guides/in-cluster.md).
+  const hookText = tool === 'argo-cd' ? ', or this run is a hook of that Application' : '';
+  return `The action cannot see the tool's ignore rules. If you have added them${hookText}, set \`allow: ${rule}\`. Otherwise add:`;
+};
+
 /** Describes how a GitOps tool may revert the rollout's changes to a route, and when the rollout would notice. */
 const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: ManagingTool): string => {
   if (target.selectors !== undefined)
-    return `its selector is managed by ${describeManagingTool(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
+    return `its selector is managed by ${describeManagingTool(owner)}, which may switch it back to stable and so end the rollout.`;
   const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.gitOpsRevertWaitMs)}`;
   const detectionText =
     plan?.capabilities.splitUnit === 'requests' && !plan.capabilities.allowsZeroWeight
@@ -218,7 +226,7 @@ const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: Managing
     owner.tool === 'argo-cd' || owner.tool === 'config-sync'
       ? `${detectionText}. If it is reverted at any time, traffic returns to stable.`
       : `${detectionText}, but Flux reconciles less often than that. If Flux reverts the backend, traffic returns to stable.`;
-  return `the route backends are managed by ${describeManagingTool(owner)}, which may revert the rollout's changes. ${timingText} To prevent reverts, add:`;
+  return `the route backends are managed by ${describeManagingTool(owner)}, which may revert the rollout's changes. ${timingText}`;
 };
 
 const checkGitOpsManagesRoutes = (context: CheckContext, report: ReportFinding): void => {
@@ -227,7 +235,7 @@ const checkGitOpsManagesRoutes = (context: CheckContext, report: ReportFinding):
     const snippet = buildIgnoreSnippet(owner, route, writtenFields[toCacheKey(route)] ?? []);
     if (snippet === null) continue;
     const where = formatObjectRef(route);
-    const message = `${where}: ${describeRouteRevertRisk(context, owner)}`;
+    const message = `${where}: ${describeRouteRevertRisk(context, owner)} ${introduceIgnoreRules('gitops-owns-route', owner)}`;
     report('gitops-owns-route', { where, message, advice: snippet });
   }
 };
@@ -243,7 +251,7 @@ const checkGitOpsManagesAutoscaler = ({ cache, target: { autoscaler } }: CheckCo
   const snippet = buildIgnoreSnippet(owner, autoscaler.ref, pointers);
   if (snippet === null) return;
   const where = formatObjectRef(autoscaler.ref);
-  const text = `the autoscaler fields that pin stable's size are managed by ${describeManagingTool(owner)}, which may revert them. Stable could then be too small for a rollback. To prevent reverts, add:`;
+  const text = `the autoscaler fields that pin stable's size are managed by ${describeManagingTool(owner)}, which may revert them. Stable could then be too small for a rollback. ${introduceIgnoreRules('gitops-owns-autoscaler', owner)}`;
   report('gitops-owns-autoscaler', { where, message: `${where}: ${text}`, advice: snippet });
 };
 
