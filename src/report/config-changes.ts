@@ -1,6 +1,6 @@
 // Names the settings that a release changes.
 
-import type { ConfigChanges } from '../base/model/config-changes.ts';
+import { type ConfigChanges, isVersionLabelPath } from '../base/model/config-changes.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
@@ -17,8 +17,9 @@ const isChecksumAnnotation = (key: string): boolean => key.startsWith('annotatio
 
 /** Returns a text such as `config: LOG_LEVEL, timeout +3`. */
 export const summariseConfigChanges = ({ listed, omittedCount }: ConfigChanges, isRollback: boolean): InlineText => {
-  const allKeys = [...new Set(listed.map(({ key }) => key))];
-  if (allKeys.length === 0) return inlineText`${isRollback ? 'restored' : 'changed'} config`;
+  if (listed.length === 0) return inlineText`${isRollback ? 'restored' : 'changed'} config`;
+  const allKeys = [...new Set(listed.map(({ key }) => key))].filter((key) => !isVersionLabelPath(key));
+  if (allKeys.length === 0) return inlineText`${isRollback ? 'restored' : 'new'} version labels`;
   const keys = allKeys.every(isChecksumAnnotation) ? allKeys : allKeys.filter((key) => !isChecksumAnnotation(key));
   const shown = keys
     .filter((_key, index) => index === 0 || keys.slice(0, index + 1).join(', ').length <= MAX_SUMMARY_LENGTH)
@@ -35,9 +36,10 @@ interface PlannedRelease {
 /** Returns one line for each Deployment whose settings change. */
 export const describeConfigChanges = ({ plan, members }: PlannedRelease): readonly InlineText[] =>
   (members ?? [{ plan }]).flatMap(({ plan: { configChanges, target } }) => {
-    if (configChanges === undefined || configChanges.listed.length === 0) return [];
+    const settings = configChanges?.listed.filter(({ key }) => !isVersionLabelPath(key)) ?? [];
+    if (configChanges === undefined || settings.length === 0) return [];
     const parts: InlineText[] = [];
-    for (const [source, changes] of Map.groupBy(configChanges.listed, (change) => change.location)) {
+    for (const [source, changes] of Map.groupBy(settings, (change) => change.location)) {
       const keys = changes.map(({ key }) => inlineCode(key));
       parts.push(inlineText`${joinInline(keys, ', ')} in ${source}`);
     }

@@ -18,6 +18,20 @@ export const configChangesSchema = z.object({
 });
 export type ConfigChanges = Infer<typeof configChangesSchema>;
 
+/**
+ * These labels change with every release of a Helm chart, and do not affect behaviour:
+ * https://helm.sh/docs/chart_best_practices/labels/
+ */
+export const CHART_VERSION_LABELS: ReadonlySet<string> = new Set([
+  'helm.sh/chart',
+  'chart',
+  'app.kubernetes.io/version',
+]);
+
+/** True for a path within `metadata` such as `labels[helm.sh/chart]`, as `listChangedPaths` writes it. */
+export const isVersionLabelPath = (path: string): boolean =>
+  [...CHART_VERSION_LABELS].some((label) => path === `labels[${label}]` || path === `labels.${label}`);
+
 /** The plans of all Deployments of a release must fit in one ConfigMap. */
 const MAX_LISTED_CHANGES = 20;
 const MAX_KEY_LENGTH = 253;

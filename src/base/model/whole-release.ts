@@ -73,6 +73,8 @@ const changeSchema = z.object({
    * restarts.
    */
   when: z.enum(['before', 'canary', 'after', 'last']),
+  /** True if only labels such as `helm.sh/chart` change. Reports count these objects instead of naming them. */
+  isVersionLabelOnly: flagSchema,
   /** The images to set on a workload that the `followers` input lists for updating after the promotion. */
   images: z.array(containerImageSchema).max(100).exactOptional(),
 });
@@ -373,13 +375,14 @@ const MAX_LISTED_CHANGES = 50;
 
 /**
  * Describes the objects that a release changes and the migrations that it runs, with one line for each phase of the
- * rollout.
+ * rollout. The lines are shown before the release and after any outcome, so they never say that something was done.
  */
 export const describeObjectChanges = (plan: PlannedWholeRelease): readonly string[] => {
   const { changes, migrations, configCopies, extendedObjects = [] } = plan;
   const describeChanges = (phases: readonly ObjectChange['when'][]): readonly string[] => {
     const phaseChanges = changes.filter(
-      ({ when, action }) => phases.includes(when) && !(plan.isDeployedByOtherTool && action === 'restart'),
+      ({ when, action, isVersionLabelOnly }) =>
+        phases.includes(when) && !isVersionLabelOnly && !(plan.isDeployedByOtherTool && action === 'restart'),
     );
     const texts = phaseChanges
       .filter(({ ref }, index) => index < MAX_LISTED_CHANGES || ref.kind === 'Job')
@@ -391,23 +394,23 @@ export const describeObjectChanges = (plan: PlannedWholeRelease): readonly strin
     ...migrations.filter((migration) => migration.when === when).map(({ ref }) => `run ${ref.kind} ${ref.name}`),
     ...listJobsRunByHelm(plan, when).map((name) => `run Job ${name}`),
   ];
-  const isTested = changes.some(({ when }) => when === 'canary');
-  let untestedTitle = isTested ? 'Applied untested at promotion' : 'Applied untested';
+  const hasCanary = changes.some(({ when }) => when === 'canary');
+  let untestedTitle = hasCanary ? 'Only on promotion, without a canary' : 'Without a canary';
   if (plan.isDeployedByOtherTool) untestedTitle = 'Not tested, and left to your deploy command';
   const groups = [
     [
-      isTested ? 'Before the canary' : 'First',
+      hasCanary ? 'Before the canary' : 'First',
       [
         ...describeChanges(['before']),
         ...extendedObjects.map(({ kind, name }) => `add to ${kind} ${name}`),
         ...describeMigrations('before'),
       ],
     ],
-    [
-      `Tested by the canary${configCopies.length > 0 ? ', with its own copy of the config' : ''}`,
-      describeChanges(['canary']),
-    ],
+    [`In the canary${configCopies.length > 0 ? ', with its own copy of the config' : ''}`, describeChanges(['canary'])],
     [untestedTitle, [...describeChanges(['after', 'last']), ...describeMigrations('after')]],
   ] as const;
-  return groups.filter(([, items]) => items.length > 0).map(([title, items]) => `${title}: ${items.join(', ')}`);
+  const lines = groups.filter(([, items]) => items.length > 0).map(([title, items]) => `${title}: ${items.join(', ')}`);
+  const count = changes.filter(({ isVersionLabelOnly }) => isVersionLabelOnly).length;
+  if (count > 0) lines.push(`Version labels only: ${count} ${count === 1 ? 'object' : 'objects'}`);
+  return lines;
 };

@@ -1,5 +1,6 @@
+import { listChangedPaths } from '../../../base/kube/changed-paths.ts';
 import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
-import { getApiGroup, type KubeObject } from '../../../base/kube/objects.ts';
+import { getApiGroup, type KubeObject, LAST_APPLIED_ANNOTATION } from '../../../base/kube/objects.ts';
 import type { ObjectRef, ResourceKind } from '../../../base/kube/refs.ts';
 import {
   getAppImage,
@@ -8,7 +9,9 @@ import {
   serviceSelectsWorkload,
   workloadReadsConfig,
 } from '../../../base/kube/workloads.ts';
+import { isVersionLabelPath } from '../../../base/model/config-changes.ts';
 import type { ConfigCopy, ObjectChange } from '../../../base/model/whole-release.ts';
+import { withoutServerSetFields } from '../objects/merge.ts';
 import { computePodTemplateDigest } from '../objects/record.ts';
 import { serializeConfigData } from '../objects/secret-data.ts';
 import type { PlannedObject } from './compare.ts';
@@ -98,6 +101,15 @@ const isAutoscalerOrRouteObject = ({ routeKinds }: OrderingInput, { ref }: Plann
 const isReadByAny = (workloads: readonly KubeObject[], { ref }: PlannedObject): boolean =>
   workloads.some((workload) => workloadReadsConfig(workload, ref));
 
+/** A label in a pod template does not qualify, because changing it restarts the pods. */
+const hasOnlyNewVersionLabels = ({ live, afterRelease }: PlannedObject): boolean => {
+  if (live === null) return false;
+  const paths = listChangedPaths(withoutServerSetFields(live), withoutServerSetFields(afterRelease), '')
+    .map((path) => path.replace(/^\.metadata\./, ''))
+    .filter((path) => path !== `annotations[${LAST_APPLIED_ANNOTATION}]`);
+  return paths.length > 0 && paths.every(isVersionLabelPath);
+};
+
 /**
  * Lists a release's changes in the order in which they are applied. The Deployment that gets the canary is not
  * included.
@@ -141,6 +153,7 @@ export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder
         ref: item.ref,
         action: item.live === null ? 'create' : 'update',
         when: chooseApplyPhase(item),
+        ...(hasOnlyNewVersionLabels(item) && { isVersionLabelOnly: true }),
       }),
     );
   // A workload would keep the old values of changed config if it starts before the canary, or if its pods do not

@@ -9,6 +9,7 @@ import { createObjectRef } from '../../../../base/kube/refs.ts';
 import { withLiveRestartMarkers } from '../../../../base/kube/restarts.ts';
 import { asStringMap } from '../../../../base/kube/selecting.ts';
 import { listPathsDifferingFromManifest } from '../../../../base/kube/written-paths.ts';
+import { CHART_VERSION_LABELS } from '../../../../base/model/config-changes.ts';
 import type { FilePosition, Manifest } from '../../../../base/model/spec.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../../../../base/ports/workload.ts';
 import { asRecord, omitKeys, toCanonicalJson, toJson, type UnknownRecord } from '../../../../base/util/shape.ts';
@@ -76,12 +77,6 @@ const checkMisplacedPodFields = ({ file, positions, deployment }: Manifest, repo
     }
   }
 };
-
-/**
- * These labels change with every release of a Helm chart, and do not affect behaviour:
- * https://helm.sh/docs/chart_best_practices/labels/
- */
-const CHART_VERSION_LABELS = new Set(['helm.sh/chart', 'chart', 'app.kubernetes.io/version']);
 
 /** Only the manifest's pod template is released, so its other differences from the cluster are reported. */
 const checkUnreleasedManifestFields = (manifest: Manifest, stable: Deployment, report: ReportFinding): void => {
