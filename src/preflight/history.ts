@@ -113,7 +113,7 @@ const prependOlderHistoryChunk = ({ query, sample }: QueryProgress, chunkSamples
 const isCounterOrHistogramSample = ({ kind }: Sample): boolean => kind === 'counters' || kind === 'buckets';
 
 /** Joins two consecutive samples of a query. Returns null if the older sample has no points of the same kind. */
-const joinConsecutiveMetricSamples = (older: Sample, newer: Sample): Sample | null => {
+export const joinConsecutiveMetricSamples = (older: Sample, newer: Sample): Sample | null => {
   if (older.kind === 'counters' && newer.kind === 'counters')
     return {
       ...newer,

@@ -1,11 +1,12 @@
-import { downgradeAllowedErrors } from '../base/findings/allow.ts';
+import { downgradeAllowedErrors, isListedInAllowInput } from '../base/findings/allow.ts';
 import { collectFindings, type Finding, hasErrors, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../base/findings/metric-allowances.ts';
+import { hasNoUsersWarning } from '../base/findings/rollback-risk.ts';
 import type { ObjectCache } from '../base/kube/objects.ts';
 import { listPodProbes, type PodProbe } from '../base/kube/pod-probes.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
-import type { BoundQuery } from '../base/model/sample.ts';
+import type { BoundQuery, Sample } from '../base/model/sample.ts';
 import type { Spec } from '../base/model/spec.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import type { Target } from '../base/model/target.ts';
@@ -39,6 +40,7 @@ import { detectMetricsGaps } from './preset-gaps.ts';
 import { withCountedScrapes, withDetectedLabelsAndProbes } from './preset-signals.ts';
 import { resolvePresets } from './presets.ts';
 import { confirmSuspectQueries } from './suspect-queries.ts';
+import { recordIdleHistory } from './watch-users.ts';
 
 export interface MetricsCheckInput {
   readonly spec: Spec;
@@ -175,8 +177,13 @@ const validateMetricsOnce = async (
     for (const metric of comparativeMetrics)
       checkMultiWorkerCounters(formatMetricLocation(metric), findMetricSample(stableSamples.history, metric), report);
   });
+  const waitingMetrics = comparativeMetrics.filter((metric) => doesMetricWaitForUsers(spec, metric));
+  const watchedHistory = await watchScrapedPods(input, waitingMetrics[0], queries, stableSamples);
   const lowTrafficFindings = collectFindings((report) => {
-    for (const metric of comparativeMetrics) checkLowTraffic(spec, metric, userSamples, report);
+    for (const metric of waitingMetrics) {
+      const history = watchedHistory ?? findMetricSample(userSamples.history, metric);
+      checkTrafficIsSufficient(formatMetricLocation(metric), history, spec, report, metric.signals);
+    }
   });
   findings.push(...downgradeAllowedErrors(selectorProblems.map(downgradeIfDryRun), allow));
   findings.push(...workerFindings.slice(0, 1));
@@ -187,7 +194,7 @@ const validateMetricsOnce = async (
     ...calibration,
     metrics: result.metrics.map((metric) => calibration.metrics.find(({ name }) => name === metric.name) ?? metric),
     directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
-    findings,
+    findings: hasNoUsersWarning(findings) ? findings.filter(({ rule }) => rule !== 'metrics-no-history') : findings,
   };
 };
 
@@ -310,9 +317,26 @@ const checkSelectorsAgainstHistory = (
   }
 };
 
-const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: StableSamples, report: ReportFinding): void => {
-  if (metric.dryRun || spec.analysis.mode === 'dry-run' || metric.onNoData === 'ignore') return;
-  checkTrafficIsSufficient(formatMetricLocation(metric), findMetricSample(history, metric), spec, report);
+const doesMetricWaitForUsers = ({ analysis }: Spec, { dryRun, onNoData }: EvidenceSpec): boolean =>
+  !dryRun && analysis.mode !== 'dry-run' && onNoData !== 'ignore';
+
+/** Returns a short history if directly scraped pods have no users. A rollback is never delayed for this. */
+const watchScrapedPods = async (
+  { spec, provider, clock, log, signal }: MetricsCheckInput,
+  metric: EvidenceSpec | undefined,
+  queries: readonly BoundQuery[],
+  samples: StableSamples,
+): Promise<Sample | null> => {
+  if (metric === undefined || provider === null || clock === undefined || log === undefined) return null;
+  if (spec.providers.podScrape === null && spec.providers.routerScrape === null) return null;
+  if (spec.command === 'rollback' || isListedInAllowInput('metrics-low-traffic', spec.clusterOptions.allow))
+    return null;
+  const { history, current } = getStableSamplesForMetric(samples, metric);
+  if (history?.kind !== 'no-data' || current === null) return null;
+  const metricQueries = queries.filter((query) => query.metric === metric.name);
+  const scrape = async (): Promise<Sample | undefined> =>
+    (await provider.sample(metricQueries, clock.now(), clock.now(), signal))[0];
+  return recordIdleHistory({ clock, log, signal, scrape }, current, metric.signals);
 };
 
 /** Removes a metric's `suspectedMistakes`, which only pre-flight needs and which are not saved in the plan. */

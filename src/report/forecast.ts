@@ -1,4 +1,5 @@
 import { markdownTable } from 'markdown-table';
+import { hasNoUsersWarning } from '../base/findings/rollback-risk.ts';
 import type {
   Backtest,
   BacktestRemedy,
@@ -9,6 +10,7 @@ import type {
   MetricPowerAnalysis,
   TotalFailureCost,
 } from '../base/model/forecast.ts';
+import type { PlanDetails } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
@@ -27,6 +29,10 @@ type MetricWithHistory = MetricForecast & MetricPowerAnalysis;
 type MetricWithoutHistory = Exclude<MetricForecast, MetricPowerAnalysis>;
 
 const hasMetricHistory = (metric: MetricForecast): metric is MetricWithHistory => metric.kind === 'known';
+
+/** Without users, a forecast would repeat the warning, or contradict it with the traffic of earlier hours. */
+export const getShownForecast = ({ findings, forecast }: PlanDetails): Forecast | null =>
+  hasNoUsersWarning(findings) ? null : forecast;
 
 export const hasBacktestFailed = (forecast: Forecast | null): boolean =>
   forecast?.backtest?.kind === 'replayed' &&
@@ -89,9 +95,7 @@ export const buildForecastSections = (plan: Plan, forecast: Forecast | null): re
   const metricsWithHistory = forecast.metrics.filter(hasMetricHistory);
   const hasHistory = metricsWithHistory.length > 0;
   const historyLength = formatHistoryLength(Math.max(0, ...metricsWithHistory.map(({ durationMs }) => durationMs)));
-  const title = hasHistory
-    ? inlineText`Forecast from the last ${historyLength} of stable`
-    : inlineText`No history to forecast from`;
+  const title = hasHistory ? inlineText`Forecast from the last ${historyLength} of stable` : inlineText`No forecast`;
 
   const lines: InlineText[] = [];
   if (forecast.backtest !== null) lines.push(...describeBacktestResult(forecast.backtest, metricsWithHistory));
@@ -189,7 +193,7 @@ const explainMissingForecast = ({ unavailableReason }: MetricWithoutHistory, ask
     case 'error':
       return inlineText`its history could not be read: ${unavailableReason.message}.`;
     case 'idle':
-      return inlineText`it had no requests in the last ${historyLength}.`;
+      return inlineText`its history has no user requests.`;
     case 'bounds':
       return inlineText`no histogram bucket separates stable's fast and slow requests. Set ${inlineCode('bound')}.`;
     case 'empty':
@@ -242,7 +246,9 @@ const renderDetectionTableWithLegend = (metricsWithHistory: readonly MetricWithH
   const totalDuration = formatDuration(steps.reduce((sum, { durationMs }) => sum + durationMs, 0));
   if (steps.length > 1)
     rows.push(['all', '', totalDuration, ...columns.map((metric) => formatDetectionLimits(metric, metric.detections))]);
-  const table = markdownTable([['Step', 'Weight', 'Duration', ...titles], ...rows], {
+  const areRowsAlike = new Set(rows.map((row) => row.slice(-columns.length).join())).size === 1;
+  const shownRows = areRowsAlike ? rows.slice(-1) : rows;
+  const table = markdownTable([['Step', 'Weight', 'Duration', ...titles], ...shownRows], {
     align: ['r', 'r', 'r', ...columns.map(() => 'l')],
     alignDelimiters: false,
   });
@@ -307,15 +313,12 @@ const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText 
     case 'first-weight':
       return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatReductionInFailedRequests(advice.beforeChange, advice.afterChange)}.`;
     case 'interval': {
-      const currentText =
-        advice.beforeChange === null
-          ? inlineText`only a total failure is`
-          : inlineText`only ${advice.beforeChange}x is`;
+      const currentText = advice.beforeChange === null ? '' : ` Now only ${advice.beforeChange}x is detected.`;
       const totalMs = plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs * advice.factor, 0);
-      return inlineText`${formatLongerIntervalSetting(plan, advice)} (${formatDuration(totalMs)} in total) would reliably detect a ${advice.afterChange}x regression. Now ${currentText} detected.`;
+      return inlineText`${formatLongerIntervalSetting(plan, advice)} (${formatDuration(totalMs)} in total) would reliably detect a ${advice.afterChange}x regression.${currentText}`;
     }
     case 'little-traffic':
-      return inlineText`There is too little traffic to reliably detect a ${advice.worse}x regression with steps of any practical length. This plan protects against a total failure.`;
+      return inlineText`There is too little traffic to reliably detect a ${advice.worse}x regression with steps of any practical length.`;
     case 'sooner':
       return inlineText`Scraping the pods directly every second (${inlineCode('scrape')}) would cut the cost of a total failure ${formatReductionInFailedRequests(advice.beforeChange, advice.afterChange)}.`;
   }

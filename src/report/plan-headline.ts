@@ -4,14 +4,15 @@ import type { RollbackCause, RollbackRisk } from '../base/findings/finding.ts';
 import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
 import type { PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import { formatDuration } from '../base/util/format.ts';
-import { findForecastBlindSpot, hasBacktestFailed } from './forecast.ts';
+import { findForecastBlindSpot, getShownForecast, hasBacktestFailed } from './forecast.ts';
 import { type InlineText, inlineText } from './inline.ts';
 import { mergeRepeatedFindings } from './rejected.ts';
 import { formatSubjectName } from './subject.ts';
 import { formatOldAndNewVersion } from './versions.ts';
 
 /** Returns a clause that says why a canary that fails every request might be promoted, or null if it would not be. */
-const findBlindSpot = ({ plan, forecast }: PlanDetails): string | null => {
+const findBlindSpot = (details: PlanDetails): string | null => {
+  const { plan } = details;
   if (plan.controller !== undefined) return null;
   const { mode, logs } = plan.analysis;
   const hasChecks = (plan.smokeTests?.length ?? 0) + (plan.workflows?.length ?? 0) > 0;
@@ -25,7 +26,7 @@ const findBlindSpot = ({ plan, forecast }: PlanDetails): string | null => {
   }
   const hasOnlyLogs = plan.metrics.length === 0 && plan.load === undefined && !hasChecks;
   if (hasOnlyLogs && plan.target.service !== null) return 'it detects failed requests only if the app logs them';
-  return findForecastBlindSpot(plan, forecast);
+  return findForecastBlindSpot(plan, getShownForecast(details));
 };
 
 /** Returns the plan's most important warning as a clause for the headline, or null if there is none. */
@@ -40,6 +41,7 @@ const findMainPlanWarning = (details: PlanDetails): string | null => {
 };
 
 const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
+  'no-users': 'stable has no users',
   'too-little-traffic': 'too little user traffic to analyse it',
   'pods-do-not-start': 'its pods cannot become ready',
   'no-nodes': 'the nodes have no room for its pods',

@@ -23,7 +23,7 @@ import { describeConfigChanges } from './config-changes.ts';
 import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import { buildForecastSections, summariseForecast } from './forecast.ts';
+import { buildForecastSections, getShownForecast, summariseForecast } from './forecast.ts';
 import { buildGroupPlanSection } from './group.ts';
 import { type InlineText, inlineCode, inlineLink, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
@@ -194,8 +194,9 @@ const describeWhatIsNotChecked = (details: PlanDetails): InlineText =>
 
 /** The plans of several Deployments are collapsed, so the forecast that the headline warns of is shown apart. */
 const buildRiskiestForecastSection = (details: PlanDetails): ReportSection | null => {
-  const { plan, forecast } = selectRiskiestPlan(details);
-  const visible = buildForecastSections(plan, forecast).find((section) => section?.title === null);
+  const riskiest = selectRiskiestPlan(details);
+  const { plan } = riskiest;
+  const visible = buildForecastSections(plan, getShownForecast(riskiest)).find((section) => section?.title === null);
   const name = toMarkdown(inlineText`${plan.target.deployment}`);
   return visible ? buildReportSection(null, [`${name}: ${visible.body}`]) : null;
 };
@@ -206,15 +207,17 @@ const buildMemberPlanSection = (member: PlanDetails): ReportSection | null =>
     ...buildCanaryPlanSections(member).map((section) => section?.body ?? null),
   ]);
 
-const summariseCanaryPlan = ({ plan, peakResources, forecast, minDurationMs }: PlanDetails): readonly InlineText[] =>
-  [
+const summariseCanaryPlan = (details: PlanDetails): readonly InlineText[] => {
+  const { plan, peakResources, minDurationMs } = details;
+  return [
     summariseUniformSteps(plan),
     peakResources === null ? null : inlineText`Capacity: up to ${describePeakResources(peakResources)}`,
     summariseMetrics(plan),
-    summariseForecast(plan, forecast),
+    summariseForecast(plan, getShownForecast(details)),
     ...describeProviderDelayAndCost(plan, minDurationMs),
     ...describeRolloutPolicies(plan),
   ].filter((line) => line !== null);
+};
 
 const MAX_SUMMARISED_STEPS = 12;
 const MAX_SUMMARISED_METRICS = 6;
@@ -245,7 +248,7 @@ const buildCanaryPlanSections = (details: PlanDetails): readonly (ReportSection 
   buildReportSection(summariseUniformSteps(details.plan) === null ? null : inlineText`Steps`, [
     renderPlannedStepsTable(details.plan),
   ]),
-  ...buildForecastSections(details.plan, details.forecast),
+  ...buildForecastSections(details.plan, getShownForecast(details)),
   buildQueriesAndThresholdsSection(details.plan),
   buildReportSection(inlineText`Planned changes`, [renderPlannedChangesTable(details)]),
 ];

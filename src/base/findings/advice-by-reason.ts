@@ -2,6 +2,9 @@ import type { Reason, ReasonCode } from '../model/reason.ts';
 import { type AdviceParts, splitAdviceIntoTextAndSnippet } from '../util/advice.ts';
 import type { Finding } from './finding.ts';
 
+export const NO_USERS_ADVICE =
+  'To release without users, generate requests with `load`, and add `on-no-data: ignore` to each metric';
+
 /**
  * The advice for each reason code, used when a message has no advice of its own. An entry is null if the user has
  * nothing to do, or if the message always includes the advice.
@@ -16,8 +19,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'metric-failed': "Find the cause in the canary's logs and metrics, and release a fixed version",
   'check-failed':
     "Read the canary's logs and release a fixed version. If the check is wrong, correct it. If the check could not run, release again",
-  'metric-no-data':
-    'Check that users reach the canary and that it is scraped (`command: plan` tests each metric). With little traffic, use longer intervals or larger weights. On a staging cluster without users, add `on-no-data: ignore` to the metric, which promotes a version that the metric could not analyse',
+  'metric-no-data': `Check that users reach the canary and that it is scraped (\`command: plan\` tests each metric). With little traffic, use longer intervals or larger weights. ${NO_USERS_ADVICE}`,
   'canary-not-ready': 'Fix the error that the pods report, and release again',
   'watchdog-not-ready':
     "Check the watchdog's image, ServiceAccount and Role, and that its pod can reach the API server. Then release again",
@@ -123,7 +125,9 @@ export const getNextStepAfterRollback = ({
   metric,
   areVersionsMixed,
   isClusterFault,
+  isServiceIdle,
 }: Reason): string | null => {
+  if (isServiceIdle) return `${NO_USERS_ADVICE} (docs/guides/load-testing.md)`;
   if (isClusterFault)
     return 'The cluster kept the pods from running, so the new version may be fine. Find the cause with `kubectl get events` in their namespace. Unless it is a change to their resources, placement or volumes, release the same version again';
   if (areVersionsMixed)

@@ -16,6 +16,7 @@ export interface Position {
 
 /** The reason why a pre-flight warning predicts a rollback. It is shown in the first line of the `plan` report. */
 export type RollbackCause =
+  | 'no-users'
   | 'too-little-traffic'
   | 'pods-do-not-start'
   | 'no-nodes'

@@ -11,3 +11,6 @@ export const getRollbackRisk = (finding: Finding): RollbackRisk | null => {
   if (finding.failsHealthyRelease !== true) return null;
   return { cause: finding.code === 'metric-no-data' ? 'too-little-traffic' : 'no-series', isCertain: true };
 };
+
+export const hasNoUsersWarning = (findings: readonly Finding[]): boolean =>
+  findings.some(({ rollbackRisk }) => rollbackRisk?.cause === 'no-users');

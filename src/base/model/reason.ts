@@ -98,6 +98,8 @@ export const reasonSchema = z.object({
   areVersionsMixed: flagSchema,
   /** True if the cluster kept the pods from running, so that the failure says nothing about the version. */
   isClusterFault: flagSchema,
+  /** With the code `metric-no-data`, true if neither version had users. */
+  isServiceIdle: flagSchema,
   /** True if the canary's image could not be pulled, so that the version never ran. */
   isImageMissing: flagSchema,
   /**

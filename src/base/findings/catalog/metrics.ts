@@ -11,7 +11,7 @@ export const METRICS_CATALOG = {
   ),
   'metrics-low-traffic': defineWarningRule(
     'metric-no-data',
-    "At stable's request rate the canary cannot get the requests that the analysis needs, and would be rolled back. Release when there is more traffic, raise `interval`, or set `on-no-data: ignore`.",
+    'Stable has no users, or too few for the analysis, so the release would be rolled back. Generate requests with `load`, and set `on-no-data: ignore`. With a few users, a longer `interval` also helps.',
   ),
   'metrics-no-history': defineWarningRule(
     'metric-no-data',

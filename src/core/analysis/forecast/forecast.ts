@@ -20,7 +20,8 @@ import {
   getMetricCalibration,
 } from '../comparison/verdict.ts';
 import { DIRECT_SCRAPE_INTERVAL_MS } from '../counting/direct-scrape.ts';
-import { listPodIntervals } from '../service/history.ts';
+import { listPodIntervals, measureTimeSpan } from '../service/history.ts';
+import { findIdlePeriod } from '../service/idle-period.ts';
 import { withoutProbesInHistory } from '../service/user-history.ts';
 import { computeMinStepDuration } from '../thresholds/query-windows.ts';
 import { type MetricHistory, runBacktest } from './backtest.ts';
@@ -66,7 +67,12 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], histor
     timeoutMs: plan.timings.timeoutMs,
   };
   const firstDeciding = inputs.find(({ history }) => !history.spec.dryRun);
-  const advice = firstDeciding === undefined ? [] : suggestPlanChanges(firstDeciding.profile, schedule, limits);
+  // If one metric has no users, another one's requests are probably probes, and no change to the steps would help.
+  const isIdle = metrics.some(
+    (metric) => !metric.dryRun && metric.kind === 'unknown' && metric.unavailableReason.kind === 'idle',
+  );
+  const advice =
+    firstDeciding === undefined || isIdle ? [] : suggestPlanChanges(firstDeciding.profile, schedule, limits);
   return { historyMs, metrics, backtest, advice };
 };
 
@@ -105,26 +111,27 @@ const forecastMetric = (
   if (sample?.kind === 'error') return problem({ kind: 'error', message: sample.message });
   if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return problem({ kind: 'empty' });
   const calibration = getMetricCalibration(plan.analysis, spec.name);
-  const history = buildMetricHistory(spec, calibration, withoutProbesInHistory(sample, spec.signals));
+  const userSample = withoutProbesInHistory(sample, spec.signals);
+  if (findIdlePeriod(userSample, spec.signals) !== null) return problem({ kind: 'idle' });
+  const history = buildMetricHistory(spec, calibration, userSample);
   const [mainStream] = history.streams;
   if (mainStream === undefined) return problem({ kind: 'bounds' });
   if (mainStream.intervals.length === 0) return problem({ kind: 'empty' });
-  const from = mainStream.intervals.reduce((earliest, tick) => Math.min(earliest, tick.from), Number.POSITIVE_INFINITY);
-  const to = mainStream.intervals.reduce((latest, tick) => Math.max(latest, tick.to), 0);
+  const durationMs = measureTimeSpan(mainStream.intervals);
   const requests = mainStream.intervals.reduce((sum, tick) => sum + tick.requests, 0);
-  if (requests === 0 || to <= from) return problem({ kind: 'idle' });
+  if (requests === 0 || durationMs === 0) return problem({ kind: 'idle' });
   const failureRates = history.streams.map(({ latencyBound, intervals }) => {
     const failures = intervals.reduce((sum, tick) => sum + tick.failures, 0);
     return { latencyBound, failures, failureRatio: Math.min(1, failures / requests) };
   });
-  const requestsPerSecond = (1000 * requests) / (to - from);
+  const requestsPerSecond = (1000 * requests) / durationMs;
   const profile: TrafficProfile = { spec, calibration, requestsPerSecond, failureRatios: failureRates };
   const { dispersion, tolerance } = calibration;
   const unit = spec.kind === 'latency' ? spec.unit : null;
   const historyStats = {
     dispersion,
     tolerance,
-    durationMs: to - from,
+    durationMs,
     requests,
     requestsPerSecond,
     failureRates,

@@ -33,6 +33,12 @@ export const listPodIntervals = (sample: Sample, bound: number | null): readonly
     interval.failures > interval.requests ? { ...interval, failures: interval.requests } : interval,
   );
 
+/** Returns the time from the first scrape to the last, or 0 without any. */
+export const measureTimeSpan = (intervals: readonly PodInterval[]): Ms => {
+  const to = intervals.reduce((latest, interval) => Math.max(latest, interval.to), 0);
+  return to - intervals.reduce((earliest, interval) => Math.min(earliest, interval.from), to);
+};
+
 /** Splits a histogram's history in the same way, with the summed latency of the requests in place of the failures. */
 export const listPodLatencyIntervals = (sample: Sample): readonly PodInterval[] => {
   const sums = sample.kind === 'buckets' ? (sample.sums ?? []) : [];

@@ -1,13 +1,18 @@
 // Warns about a plan whose canary cannot get enough requests for the analysis.
-import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
+import { NO_USERS_ADVICE } from '../../../base/findings/advice-by-reason.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { Sample } from '../../../base/model/sample.ts';
+import type { Signals } from '../../../base/model/signals.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { listPodIntervals } from './history.ts';
+import { listPodIntervals, measureTimeSpan } from './history.ts';
+import { findIdlePeriod, type IdlePeriod } from './idle-period.ts';
 
 /** Stable's history must be at least this long to give a reliable request rate. */
 const MIN_HISTORY_MS: Ms = 2 * 60_000;
+/** A shorter time without users is not worth a warning. */
+const MIN_IDLE_MS: Ms = 15_000;
 const MINUTE: Ms = 60_000;
 /** A longer `interval` is only suggested up to this duration, because users would not wait longer. */
 const MAX_SUGGESTED_DURATION_MS: Ms = 2 * 60 * MINUTE;
@@ -16,7 +21,7 @@ const MAX_SUGGESTED_DURATION_MS: Ms = 2 * 60 * MINUTE;
  */
 const MAX_SUGGESTED_FIRST_WEIGHT = 5_000;
 
-type PlanSpec = Pick<Spec, 'steps' | 'analysis' | 'noDataTimeoutMs' | 'load'>;
+type PlanSpec = Pick<Spec, 'steps' | 'analysis' | 'noDataTimeoutMs' | 'load' | 'metrics'>;
 
 /**
  * Reports a plan that cannot get its minimum requests at stable's traffic. The rollout would wait for them, and then be
@@ -27,7 +32,19 @@ export const checkTrafficIsSufficient = (
   history: Sample | null,
   spec: PlanSpec,
   report: ReportFinding,
+  signals?: Signals,
 ): void => {
+  const idle = findIdlePeriod(history, signals);
+  if (idle !== null && idle.durationMs >= MIN_IDLE_MS) {
+    report('metrics-low-traffic', {
+      where: 'metrics',
+      message: describeMissingUsers(idle, spec),
+      advice: buildGeneratedLoadAdvice(spec),
+      failsHealthyRelease: true,
+      rollbackRisk: { cause: 'no-users', isCertain: idle.durationMs >= MIN_HISTORY_MS },
+    });
+    return;
+  }
   const rate = computeRequestRate(history);
   if (rate === null) return;
   const shortage =
@@ -35,27 +52,36 @@ export const checkTrafficIsSufficient = (
       ? describeStepTrafficShortage(rate, spec)
       : describeRolloutTrafficShortage(rate, spec);
   if (shortage === null) return;
-  const advice = appendGeneratedLoadAdvice(shortage.advice, spec);
+  const advice = `${shortage.advice}. ${buildGeneratedLoadAdvice(spec)}`;
   report('metrics-low-traffic', { where, message: shortage.message, advice, failsHealthyRelease: true });
 };
 
-/**
- * Appends the advice to generate requests with the `load` input. The advice includes `on-no-data: ignore`, because
- * generated requests do not count for the metric, which would still lack data.
- */
-const appendGeneratedLoadAdvice = (advice: string | null, { load }: PlanSpec): string => {
-  const prefix = advice === null ? '' : `${advice}. `;
-  return load === undefined
-    ? `${prefix}To analyse generated requests instead, set \`on-no-data: ignore\` and add these inputs, with a path that users request:\n${LOAD_SNIPPET}`
-    : `${prefix}With \`on-no-data: ignore\`, \`load\` still analyses the canary. Its requests do not count for this metric`;
+const describeMissingUsers = (
+  { durationMs, trialScrapes }: IdlePeriod,
+  { steps, analysis, noDataTimeoutMs }: PlanSpec,
+): string => {
+  // With `min-requests`, the first weight waits for requests. Otherwise the last one does, unless the canary has
+  // no series, which ends the rollout sooner.
+  const stepCount = analysis.isMinRequestsPerStep ? steps.findIndex(({ weight }) => weight > 0) + 1 : steps.length;
+  const totalMs = steps.slice(0, stepCount).reduce((sum, { intervalMs }) => sum + intervalMs, noDataTimeoutMs);
+  const periodMs = durationMs < MIN_HISTORY_MS ? durationMs : Math.round(durationMs / MINUTE) * MINUTE;
+  const trials =
+    trialScrapes === 0 ? '' : ` (${formatCount(trialScrapes)} requests look like this action's own scrapes)`;
+  return `Stable had no users in the last ${formatDuration(periodMs)}${trials}. Unless users arrive, the release is rolled back as \`metric-no-data\` within about ${formatDuration(totalMs)}.`;
 };
 
-const LOAD_SNIPPET = 'load: |\n  - path: /\n    rate: 5';
+/** The advice includes `on-no-data: ignore`, because generated requests do not count for the metrics. */
+const buildGeneratedLoadAdvice = ({ load, metrics }: PlanSpec): string => {
+  if (load !== undefined)
+    return 'The requests of `load` do not count as users. To let them decide, add `on-no-data: ignore` to each metric';
+  const lines = [`${NO_USERS_ADVICE}:`, 'load: |', '  - path: / # a path that users request'];
+  const [metric] = metrics;
+  if (metrics.length === 1 && metric?.kind === 'preset')
+    lines.push('metrics: |', `  - preset: ${metric.preset}`, '    on-no-data: ignore');
+  return lines.join('\n');
+};
 
-type FindingText = Pick<Finding, 'message' | 'advice'>;
-
-const NO_USERS_ADVICE =
-  'To skip this metric while there are no users, as on a staging cluster, add `on-no-data: ignore` to it';
+type FindingText = Record<'message' | 'advice', string>;
 
 const describeRolloutTrafficShortage = (
   rate: number,
@@ -67,19 +93,13 @@ const describeRolloutTrafficShortage = (
   );
   const due = Math.floor(plannedRequests + estimateRequestsAtWeight(rate, steps.at(-1)?.weight ?? 0, noDataTimeoutMs));
   if (due >= minRequests) return null;
-  const outcome = 'The rollout would end as `metric-no-data`.';
-  if (rate === 0)
-    return {
-      message: `Stable gets no user requests, so the canary cannot be analysed. ${outcome}`,
-      advice: NO_USERS_ADVICE,
-    };
   const longestIntervalMs = Math.max(...steps.map(({ intervalMs }) => intervalMs));
   const interval = Math.ceil((longestIntervalMs * minRequests) / plannedRequests / MINUTE) * MINUTE;
   const intervalAdvice =
     interval * steps.length <= MAX_SUGGESTED_DURATION_MS ? `, or set \`interval: ${interval / MINUTE}m\`` : '';
   return {
-    message: `Stable gets ${formatNumber(rate * MINUTE, '')} user requests a minute. The canary can expect ${due} in the whole rollout, and the analysis needs ${minRequests}. ${outcome}`,
-    advice: `Release when there is more traffic${intervalAdvice}. ${NO_USERS_ADVICE}`,
+    message: `Stable gets ${formatNumber(rate * MINUTE, '')} user requests a minute. The canary can expect ${due} in the whole rollout, and the analysis needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
+    advice: `Release when there is more traffic${intervalAdvice}`,
   };
 };
 
@@ -95,7 +115,7 @@ const describeStepTrafficShortage = (
     estimateRequestsAtWeight(rate, lowTrafficStep.weight, lowTrafficStep.intervalMs + noDataTimeoutMs),
   );
   const totalTime = formatDuration(lowTrafficStep.intervalMs + noDataTimeoutMs);
-  const traffic = `Stable gets ${rate === 0 ? 'no requests' : `${formatCount(rate * MINUTE)} requests a minute`}`;
+  const traffic = `Stable gets ${formatCount(rate * MINUTE)} requests a minute`;
   return {
     message: `${traffic}. At ${formatWeight(lowTrafficStep.weight)} the canary can expect ${expectedRequests} in ${totalTime} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
     advice: buildLowTrafficAdvice(rate, lowTrafficStep, { minRequests, noDataTimeoutMs, expectedRequests }),
@@ -107,9 +127,8 @@ const estimateRequestsAtWeight = (rate: number, weight: number, ms: Ms): number 
 /** Returns stable's requests per millisecond, or null if its history is too short. */
 export const computeRequestRate = (history: Sample | null): number | null => {
   const intervals = history === null ? [] : listPodIntervals(history, null);
-  const from = intervals.reduce((earliest, interval) => Math.min(earliest, interval.from), Number.POSITIVE_INFINITY);
-  const to = intervals.reduce((latest, interval) => Math.max(latest, interval.to), 0);
-  return to - from < MIN_HISTORY_MS ? null : intervals.reduce((sum, { requests }) => sum + requests, 0) / (to - from);
+  const spanMs = measureTimeSpan(intervals);
+  return spanMs < MIN_HISTORY_MS ? null : intervals.reduce((sum, { requests }) => sum + requests, 0) / spanMs;
 };
 
 interface StepRequirement {
@@ -126,14 +145,10 @@ const buildLowTrafficAdvice = (
 ): string => {
   const sufficientWeight = Math.ceil((minRequests * 100) / (rate * (intervalMs + noDataTimeoutMs))) * 100;
   const interval = Math.ceil((minRequests * 10_000) / (rate * weight) / MINUTE) * MINUTE;
-  const options: string[] = [];
-  if (rate > 0 && sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT) options.push(`start at ${sufficientWeight / 100}%`);
-  if (rate > 0 && interval <= MAX_SUGGESTED_DURATION_MS) options.push(`set \`interval: ${interval / MINUTE}m\``);
+  const options = ['Release when there is more traffic'];
+  if (sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT) options.push(`start at ${sufficientWeight / 100}%`);
+  if (interval <= MAX_SUGGESTED_DURATION_MS) options.push(`set \`interval: ${interval / MINUTE}m\``);
   if (expectedRequests > 0)
     options.push(`set \`min-requests: ${expectedRequests}\`, which detects only large regressions`);
-  else
-    options.push(
-      'set `on-no-data: ignore` for this metric, so that pod readiness alone decides while there is no traffic',
-    );
-  return `Release when there is more traffic, or ${options.join(', or ')}`;
+  return options.join(', or ');
 };

@@ -246,7 +246,7 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
   return (
     findLogsFailure(rollout) ??
     checkCanaryIdleAfterSwitch(rollout) ??
-    checkNoDataTimeout(rollout, now) ??
+    withIdleServiceCause(rollout, checkNoDataTimeout(rollout, now)) ??
     (isStepIntervalOver(rollout) ? checkObservedShare(rollout) : null)
   );
 };
@@ -314,4 +314,22 @@ const withLikelyNoDataCauses = (rollout: Rollout, reason: Reason): Reason => {
     ...reason,
     text: `${reason.text}. Stable served ${formatCount(state.step.stable.requests)} requests in that time. ${causes}`,
   };
+};
+
+/** Rewords a no-data failure if neither version had users. */
+const withIdleServiceCause = (rollout: Rollout, reason: Reason | null): Reason | null => {
+  if (reason === null) return null;
+  const [spec, state] = listMetricsThatCanFailRollout(rollout).find(([{ name }]) => name === reason.metric) ?? [];
+  if (spec === undefined || spec.kind === 'measured' || spec.provider !== undefined || state === undefined)
+    return reason;
+  // A canary that hangs with all traffic also leaves both versions without requests.
+  if (rollout.traffic.desired.canary === ALL_TRAFFIC || state.total.canary.requests + state.step.stable.requests > 0)
+    return reason;
+  // Missing series have other causes too, so they count only if pre-flight also saw too few users.
+  if (state.noDataSince !== null) {
+    const wasPredicted = rollout.record.findings?.some(({ rule }) => rule === 'metrics-low-traffic');
+    return wasPredicted ? { ...reason, isServiceIdle: true } : reason;
+  }
+  const text = `Neither version had a user request for ${formatDuration(rollout.plan.timings.noDataTimeoutMs)}`;
+  return { ...reason, text, isServiceIdle: true };
 };

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
+import type { Signals } from '../../../../src/base/model/signals.ts';
+import { findIdlePeriod } from '../../../../src/core/analysis/service/idle-period.ts';
 import { checkTrafficIsSufficient } from '../../../../src/core/analysis/service/traffic-estimate.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
 import { stringWithFragments } from '../../adapters/providers/findings.ts';
@@ -26,6 +28,7 @@ const { analysis } = buildTestSpec({});
 const buildStepSettings = (minRequests = 20) => ({
   steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, needsApproval: false })),
   analysis: { ...analysis, minRequests, isMinRequestsPerStep: true as const },
+  metrics: [],
   noDataTimeoutMs: 5 * MINUTE,
 });
 
@@ -61,7 +64,7 @@ describe('traffic that is too low for `min-requests`', () => {
   test('suggests `on-no-data: ignore` if there is no traffic at all', () => {
     const finding = findWarning(buildHistory(0), buildStepSettings());
 
-    expect(finding?.message).toEqual(stringWithFragments('5%', ' 0 ', '20'));
+    expect(finding?.message).toEqual(stringWithFragments('15m', '6m'));
     expect(finding?.advice).toContain('`on-no-data: ignore`');
   });
 
@@ -73,4 +76,38 @@ describe('traffic that is too low for `min-requests`', () => {
   ])('does not warn about low traffic if %s', (_, sample, settings) => {
     expect(findWarning(sample, settings)).toBeNull();
   });
+});
+
+test.each([
+  [
+    'one trial',
+    'counted',
+    [
+      [0, 0, 17, 17],
+      [0, 0, 1, 1],
+    ],
+    18,
+  ],
+  ['a burst in an app that ignores scrapes', 'not-counted', [[0, 0, 17, 17]], undefined],
+  [
+    'a burst on two pods',
+    'counted',
+    [
+      [0, 0, 17, 17],
+      [0, 0, 15, 15],
+    ],
+    undefined,
+  ],
+  ['a large burst', 'counted', [[0, 0, 100, 100]], undefined],
+  ['a single request', 'counted', [[0, 0, 1, 1]], undefined],
+  ['steady traffic', 'counted', [[0, 17, 34, 51]], undefined],
+])('tells trial scrapes from users, given %s', (_, scrapeCounting, counters, trialScrapes) => {
+  const requests = counters.map((values, pod) => ({
+    id: `${pod}`,
+    pod: `${pod}`,
+    points: values.map((value, minute) => [minute * MINUTE, value] as const),
+  }));
+  const history: Sample = { metric: 'errors', version: 'stable', kind: 'counters', requests, failures: [] };
+
+  expect(findIdlePeriod(history, { scrapeCounting } as Signals)?.trialScrapes).toBe(trialScrapes);
 });

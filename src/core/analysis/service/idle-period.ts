@@ -1,0 +1,38 @@
+// Recognises a history without users. The result is a guess, so only warnings and forecasts may use it.
+import type { Sample } from '../../../base/model/sample.ts';
+import type { Signals } from '../../../base/model/signals.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { listPodIntervals, measureTimeSpan, type PodInterval } from './history.ts';
+
+export interface IdlePeriod {
+  readonly durationMs: Ms;
+  /** The requests that look like the trial scrapes of earlier runs. */
+  readonly trialScrapes: number;
+}
+
+/**
+ * To choose direct scraping, each `plan` or run scrapes every pod once, and one pod eight more times for each of a
+ * preset's two metrics (`chooseDirectScrapeMetrics`). Two trials may fall into one scrape interval.
+ */
+const TRIAL_BURST_REQUESTS = { min: 5, max: 36 } as const;
+const MAX_TRIALS = 5;
+
+const looksLikeTrialScrapes = (intervals: readonly PodInterval[]): boolean => {
+  const active = intervals.filter(({ requests }) => requests > 0);
+  const bursts = active.filter(({ requests }) => requests >= TRIAL_BURST_REQUESTS.min);
+  const podCount = new Set(intervals.map(({ pod }) => pod)).size;
+  return (
+    bursts.length <= MAX_TRIALS &&
+    bursts.every(({ pod, requests }) => pod === bursts[0]?.pod && requests <= TRIAL_BURST_REQUESTS.max) &&
+    active.length <= Math.min(bursts.length * podCount, intervals.length / 2)
+  );
+};
+
+/** Returns null if the history is empty or has user requests. Its probes must already have been removed. */
+export const findIdlePeriod = (history: Sample | null, signals: Signals | undefined): IdlePeriod | null => {
+  const intervals = history === null ? [] : listPodIntervals(history, null);
+  if (intervals.length === 0) return null;
+  const requests = intervals.reduce((sum, interval) => sum + interval.requests, 0);
+  if (requests > 0 && !(signals?.scrapeCounting === 'counted' && looksLikeTrialScrapes(intervals))) return null;
+  return { durationMs: measureTimeSpan(intervals), trialScrapes: requests };
+};
