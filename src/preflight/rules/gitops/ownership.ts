@@ -209,8 +209,8 @@ const checkGitOpsManagesCanary = ({ cache, target }: CheckContext, report: Repor
 /** Reading the tool's own objects would need RBAC permissions in its namespace, which may be in another cluster. */
 const introduceIgnoreRules = (rule: RuleId, { tool }: ManagingTool): string => {
   // Argo CD starts no self-heal during a sync (docs/guides/in-cluster.md).
-  const hookText = tool === 'argo-cd' ? ', or this run is a hook of that Application' : '';
-  return `The action cannot see the tool's ignore rules. If you have added them${hookText}, set \`allow: ${rule}\`. Otherwise add:`;
+  const hookText = tool === 'argo-cd' ? ', or if this run is a hook of that Application' : '';
+  return `Set \`allow: ${rule}\` if you have added the ignore rules, which the action cannot see${hookText}. Otherwise add:`;
 };
 
 /** Describes how a GitOps tool may revert the rollout's changes to a route, and when the rollout would notice. */
