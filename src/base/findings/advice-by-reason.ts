@@ -19,7 +19,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'metric-failed': "Find the cause in the canary's logs and metrics, and release a fixed version",
   'check-failed':
     "Read the canary's logs and release a fixed version. If the check is wrong, correct it. If the check could not run, release again",
-  'metric-no-data': `Check that users reach the canary and that it is scraped (\`command: plan\` tests each metric). With little traffic, use longer intervals or larger weights. ${NO_USERS_ADVICE}`,
+  'metric-no-data': `Check that users reach the canary and that it is scraped (\`command: plan\` tests each metric). With little traffic, use longer intervals or larger weights. ${NO_USERS_ADVICE}. That setting promotes a version that the metric could not analyse`,
   'canary-not-ready': 'Fix the error that the pods report, and release again',
   'watchdog-not-ready':
     "Check the watchdog's image, ServiceAccount and Role, and that its pod can reach the API server. Then release again",
