@@ -10,6 +10,7 @@ import type {
   MetricPowerAnalysis,
   TotalFailureCost,
 } from '../base/model/forecast.ts';
+import { getMetricEntryName, getMetricTitle } from '../base/model/metric-label.ts';
 import type { PlanDetails } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
@@ -19,6 +20,7 @@ import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { formatMetricValue } from './numbers.ts';
+import { formatMetricName } from './subject.ts';
 
 /** Only this many metrics fit into the table of a comment. Further metrics are described in sentences only. */
 const MAX_METRIC_COLUMNS = 4;
@@ -98,14 +100,14 @@ export const buildForecastSections = (plan: Plan, forecast: Forecast | null): re
   const title = hasHistory ? inlineText`Forecast from the last ${historyLength} of stable` : inlineText`No forecast`;
 
   const lines: InlineText[] = [];
-  if (forecast.backtest !== null) lines.push(...describeBacktestResult(forecast.backtest, metricsWithHistory));
+  if (forecast.backtest !== null) lines.push(...describeBacktestResult(plan, forecast.backtest, metricsWithHistory));
   for (const metric of forecast.metrics.slice(0, MAX_LISTED_METRICS))
-    lines.push(describeMetricForecast(metric, forecast));
+    lines.push(describeMetricForecast(plan, metric, forecast));
   const omittedCount = forecast.metrics.length - MAX_LISTED_METRICS;
   if (omittedCount > 0) lines.push(inlineText`${omittedCount} more metrics are not listed.`);
 
   const blocks = [lines.map((line) => `- ${toMarkdown(line)}`).join('\n')];
-  if (hasHistory) blocks.push(...renderDetectionTableWithLegend(metricsWithHistory));
+  if (hasHistory) blocks.push(...renderDetectionTableWithLegend(plan, metricsWithHistory));
   for (const advice of forecast.advice) blocks.push(`💡 ${toMarkdown(describeForecastAdvice(plan, advice))}`);
   if (!doesForecastNeedAttention(plan, forecast)) return [buildReportSection(title, blocks)];
   return [buildReportSection(null, [toMarkdown(boldText(title)), ...blocks])];
@@ -114,6 +116,7 @@ export const buildForecastSections = (plan: Plan, forecast: Forecast | null): re
 // --- False positives --------------------------------------------------------------
 
 const describeBacktestResult = (
+  plan: Plan,
   backtest: Backtest,
   metricsWithHistory: readonly MetricWithHistory[],
 ): readonly InlineText[] => {
@@ -133,7 +136,8 @@ const describeBacktestResult = (
   const failedMetrics = Object.entries(backtest.failedRunsByMetric).filter(([, count]) => count > 0);
   const dryRunNames = new Set(metricsWithHistory.filter(({ dryRun }) => dryRun).map(({ name }) => name));
   const metricTexts = failedMetrics.map(
-    ([name, count]) => inlineText`${inlineCode(name)} in ${count}${dryRunNames.has(name) ? ' (dry run)' : ''}`,
+    ([name, count]) =>
+      inlineText`${formatMetricName(plan, name)} in ${count}${dryRunNames.has(name) ? ' (dry run)' : ''}`,
   );
   const failedMetricsNote =
     metricTexts.length === 0 ? inlineText`` : inlineText` Failed metrics: ${joinInline(metricTexts, ', ')}.`;
@@ -162,17 +166,15 @@ const formatSettingToReduceFalsePositives = (
 ): InlineText => {
   if (remedy.kind === 'strict') return inlineText`${inlineCode('odds: strict')}`;
   if (remedy.kind === 'floor')
-    return inlineText`${inlineCode(`floor: ${formatRoundedPercent(remedy.floor)}`)} for ${inlineCode(remedy.metric)}`;
+    return inlineText`${inlineCode(`floor: ${formatRoundedPercent(remedy.floor)}`)} for ${inlineCode(getMetricEntryName(remedy.metric))}`;
   const currentPhi = metricsWithHistory.find(({ name }) => name === remedy.metric)?.dispersion ?? 1;
-  return inlineText`a burst size of ${formatTwoSignificantDigits(remedy.dispersion)} instead of ${formatTwoSignificantDigits(currentPhi)} for ${inlineCode(remedy.metric)}`;
+  return inlineText`a burst size of ${formatTwoSignificantDigits(remedy.dispersion)} instead of ${formatTwoSignificantDigits(currentPhi)} for ${inlineCode(getMetricEntryName(remedy.metric))}`;
 };
 
 // --- Forecast for each metric -----------------------------------------------------
 
-const describeMetricForecast = (metric: MetricForecast, { historyMs }: Forecast): InlineText => {
-  const name = metric.dryRun
-    ? inlineText`${inlineCode(metric.name)} (dry run)`
-    : inlineText`${inlineCode(metric.name)}`;
+const describeMetricForecast = (plan: Plan, metric: MetricForecast, { historyMs }: Forecast): InlineText => {
+  const name = inlineText`${formatMetricName(plan, metric.name)}${metric.dryRun ? ' (dry run)' : ''}`;
   if (!hasMetricHistory(metric)) return inlineText`${name}: ${explainMissingForecast(metric, historyMs)}`;
   return inlineText`${name}: ${formatRequestRate(metric.requestsPerSecond)} requests/s, ${describeHistoricalFailureRate(metric)}${describeFailureBurstsAndTolerance(metric)} ${describeTotalFailureCost(metric)}`;
 };
@@ -231,11 +233,16 @@ const formatReductionInFailedRequests = (currentCost: TotalFailureCost, improved
 
 // --- Detectable regressions -------------------------------------------------------
 
-const renderDetectionTableWithLegend = (metricsWithHistory: readonly MetricWithHistory[]): readonly string[] => {
+const renderDetectionTableWithLegend = (
+  plan: Plan,
+  metricsWithHistory: readonly MetricWithHistory[],
+): readonly string[] => {
   const columns = metricsWithHistory.slice(0, MAX_METRIC_COLUMNS);
   const steps = columns[0]?.steps ?? [];
   const titles = columns.map(({ name }) =>
-    toMarkdown(inlineText`${inlineCode(truncateWithEllipsis(name, MAX_METRIC_NAME_LENGTH))} can detect`),
+    toMarkdown(
+      inlineText`${truncateWithEllipsis(getMetricTitle(plan.metrics, name), MAX_METRIC_NAME_LENGTH)} can detect`,
+    ),
   );
   const rows = steps.map(({ weight, durationMs }, index) => [
     String(index + 1),

@@ -34,7 +34,7 @@ import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-dia
 import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries, isPromqlMetric } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
-import { formatStepSuffix, listRouteDisplayNames } from './subject.ts';
+import { formatMetricName, formatStepSuffix, listRouteDisplayNames } from './subject.ts';
 import { formatOldAndNewVersion, hasNewImage } from './versions.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { describePlannedCheckWorkflows } from './workflows.ts';
@@ -49,7 +49,7 @@ const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
     if (metric.dryRun || analysis.mode === 'dry-run') limits.push(inlineText`dry run`);
     const queries = formatMetricQueries(metric, target);
     blocks.push(
-      toMarkdown(inlineText`${inlineCode(metric.name)}: ${joinInline(limits, '; ')}.`),
+      toMarkdown(inlineText`${formatMetricName(plan, metric.name)}: ${joinInline(limits, '; ')}.`),
       toMarkdownCodeBlock(queries, isPromqlMetric(metric) ? 'promql' : ''),
     );
     for (const { name } of findPlaceholders(queries)) remainingPlaceholders.add(name);
@@ -239,7 +239,7 @@ const summariseMetrics = ({ metrics }: Plan): InlineText | null => {
   if (metrics.length === 0) return null;
   const names = metrics
     .slice(0, MAX_SUMMARISED_METRICS)
-    .map(({ name, dryRun }) => inlineText`${inlineCode(name)}${dryRun ? ' (dry run)' : ''}`);
+    .map(({ name, dryRun }) => inlineText`${formatMetricName({ metrics }, name)}${dryRun ? ' (dry run)' : ''}`);
   if (metrics.length > names.length) names.push(inlineText`${metrics.length - names.length} more`);
   return inlineText`Metrics: ${joinInline(names, ' · ')}`;
 };

@@ -3,6 +3,7 @@ import { getFindingAdvice } from '../base/findings/advice-by-reason.ts';
 import { type Finding, withRuleId } from '../base/findings/finding.ts';
 import { type ConfigFinding, hasConfigPosition } from '../base/findings/position.ts';
 import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
+import { getMetricEntryName } from '../base/model/metric-label.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
@@ -45,13 +46,17 @@ const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (st
   return [markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), overflowNote];
 };
 
+/** A preset's metrics are one entry in the user's `metrics`. */
+const toConfiguredLocation = (where: string): string =>
+  where.replace(/^metric "([^"]+)"$/, (_match, name: string) => `metric "${getMetricEntryName(name)}"`);
+
 /** Merges findings that differ only in their location, such as the same warning for each metric of a preset. */
 export const mergeRepeatedFindings = (findings: readonly Finding[]): readonly Finding[] => {
   const groups = Map.groupBy(findings, ({ rule, severity, message, advice, allow }) =>
     JSON.stringify([rule, severity, message, advice, allow]),
   );
   return [...groups.values()].flatMap((group) => {
-    const where = [...new Set(group.map((finding) => finding.where))].join(', ');
+    const where = [...new Set(group.map((finding) => toConfiguredLocation(finding.where)))].join(', ');
     return group[0] === undefined ? [] : [{ ...group[0], where }];
   });
 };
@@ -84,7 +89,7 @@ const SEVERITY_ICONS: Readonly<Record<Finding['severity'], string>> = { error: '
 const renderFindingWithAdvice = (finding: Finding): readonly (string | null)[] => {
   const icon = SEVERITY_ICONS[finding.severity];
   const isLocationRedundant = finding.where === '' || finding.message.startsWith(finding.where);
-  const where = isLocationRedundant ? inlineText`` : inlineText`${inlineCode(finding.where)}: `;
+  const where = isLocationRedundant ? inlineText`` : inlineText`${inlineCode(toConfiguredLocation(finding.where))}: `;
   const { text, snippet } = getFindingAdvice(finding);
   const message = withRuleId(text === '' ? finding.message : finding.message.replace(/\.$/, ''), finding.rule);
   const heading = toMarkdown(inlineText`${icon} ${where}${inlineMessage(message)}`);

@@ -1,4 +1,5 @@
 import type { ControllerStep } from '../../../base/model/controller.ts';
+import { getMetricLabel } from '../../../base/model/metric-label.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { SampleRequest } from '../../../base/model/sample.ts';
@@ -65,4 +66,7 @@ export const describeUnanalysedMetrics = ({ plan, record }: Rollout): readonly s
           ({ metrics }) => (metrics.find((metric) => metric.name === name)?.verdict ?? 'pending') !== 'pending',
         ),
     )
-    .map(({ name }) => `The release was promoted before metric "${name}" had enough data for an analysis`);
+    .map(
+      ({ name }) =>
+        `The release was promoted before metric "${getMetricLabel(plan.metrics, name)}" had enough data for an analysis`,
+    );
