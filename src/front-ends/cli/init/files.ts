@@ -42,7 +42,7 @@ const listInputsToWrite = (values: InitInputValues): typeof INPUTS => {
 };
 
 /** True if the release only tests the new version, and the team's own step deploys it. */
-export const endsAtVerdict = (values: InitInputValues): boolean => values['until'] === 'verdict';
+export const hasUntilVerdictInput = (values: InitInputValues): boolean => values['until'] === 'verdict';
 
 /**
  * The image and secrets go into the workflow instead of the config file. The image changes with each commit, and only a
@@ -50,7 +50,7 @@ export const endsAtVerdict = (values: InitInputValues): boolean => values['until
  */
 const belongsInConfigFile = ({ name, inConfigFile }: (typeof INPUTS)[number], values: InitInputValues): boolean => {
   const text = values[name] ?? '';
-  if (name === 'until' && endsAtVerdict(values)) return false;
+  if (name === 'until' && hasUntilVerdictInput(values)) return false;
   const hasSecret = /\$\{\{\s*secrets\./.test(text) || (name === 'prometheus' && hasUrlCredentials(text));
   return inConfigFile && name !== 'image' && !hasSecret;
 };
@@ -202,7 +202,7 @@ const OWN_DEPLOY_STEP = `      # Stable has not changed yet. Replace this script
 export const buildInitWorkflowFile = (values: InitInputValues, options: InitWorkflowOptions): ConfigFile => {
   const workflowName = getWorkflowName(values, options);
   const inputs = buildReleaseStepInputs(values, options);
-  const steps = endsAtVerdict(values)
+  const steps = hasUntilVerdictInput(values)
     ? `${renderJobSteps(inputs, options, ['id: canary'])}${OWN_DEPLOY_STEP}`
     : renderJobSteps(inputs, options);
   const text = `name: release ${workflowName}
@@ -242,7 +242,7 @@ export const buildControlWorkflowFile = (values: InitInputValues, options: InitW
     { ...options, comment: 'A plan pulls no image, so the image need not be built yet.' },
     ['id: plan', 'continue-on-error: true'],
   );
-  const [commands, rollbackHint] = endsAtVerdict(values)
+  const [commands, rollbackHint] = hasUntilVerdictInput(values)
     ? ['abort', 'To undo a deployed version, revert its commit']
     : ['abort, rollback', 'rollback undoes the last promoted release'];
   const text = `# Keep the login and the inputs the same as in release-${workflowName}.yml.

@@ -10,8 +10,8 @@ import {
 } from '../workflow-steps.ts';
 import type { CloudLogin } from './cloud-login.ts';
 import {
-  endsAtVerdict,
   getRbacFilePath,
+  hasUntilVerdictInput,
   type InitInputValues,
   listRepositorySecretNames,
   listWorkflowOnlyInputs,
@@ -138,7 +138,7 @@ const describeWorkflowEdits = (cli: CliContext, { actionRef, setup, values, work
     edits.push(`add your job that pushes ${setup.imageRepositories.join(', ')} with the commit's SHA as the tag`);
   else if (!('helm' in cli.run.inputs.values))
     edits.push('helm' in values ? 'set the new image in `helm`' : 'add a step that sets the new image in the files');
-  if (endsAtVerdict(values)) edits.push('replace the `deploy` step with your own commit or deploy command');
+  if (hasUntilVerdictInput(values)) edits.push('replace the `deploy` step with your own commit or deploy command');
   if (edits.length === 0) return 'Commit and push';
   return `In ${toPathFromCurrentDirectory(cli, workflowPath)},\n  #    ${edits.join(', and\n  #    ')}. Then commit and push`;
 };
@@ -169,8 +169,8 @@ export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): stri
   const runHint =
     setup.imageRepositories.length === 0
       ? ''
-      : `\n\nOr ${endsAtVerdict(values) ? 'test a version' : 'release'} from here: ${formatCommand(cli.programName, 'run', ...formatInputsAsFlags(values, ['config']), '--tag TAG')}`;
-  const weightsHint = endsAtVerdict(values)
+      : `\n\nOr ${hasUntilVerdictInput(values) ? 'test a version' : 'release'} from here: ${formatCommand(cli.programName, 'run', ...formatInputsAsFlags(values, ['config']), '--tag TAG')}`;
+  const weightsHint = hasUntilVerdictInput(values)
     ? '\n  #    If Argo CD or Flux manages the route, add the rules that this prints, so that it ignores the weights'
     : '';
   return `${guessList}${describeSecretReferences(summary)}
