@@ -299,7 +299,7 @@ const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
     case 'evidence':
       return inlineText`held: ${inlineMessage(wait.why)}`;
     case undefined:
-      return inlineText`holding the weight`;
+      return inlineText`progressing`;
   }
 };
 
