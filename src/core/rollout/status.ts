@@ -3,7 +3,6 @@ export { formatAllTrafficPhrase, formatPlanAllTrafficPhrase } from './machine/by
 export {
   canUndoPromotion,
   findCommandRejection,
-  formatCommandRejection,
   isAtUserDeployStep,
 } from './machine/commands.ts';
 export { describeAllMetrics } from './machine/describe-metrics.ts';

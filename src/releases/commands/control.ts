@@ -40,7 +40,6 @@ import {
 import {
   findCommandRejection,
   findUntilGateProblem,
-  formatCommandRejection,
   getFailedCanaryExpiry,
   reopenSavedRollout,
 } from '../../core/rollout/status.ts';
@@ -112,7 +111,7 @@ export const sendRolloutCommand = async (
     return externalResult ?? rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
   }
 
-  const refuse = (reason: string): JobResult => rejectCommand(input, 'command-refused', formatCommandRejection(reason));
+  const refuse = (reason: string): JobResult => rejectCommand(input, 'command-refused', reason);
   if (state.saved.kind === 'unreadable') return refuse(`the rollout state is unusable: ${state.saved.why}`);
   const { rollout } = state.saved;
   if (isRolloutOfAnotherRun(commandContext, rollout) && (await wasReleaseAlreadyPromoted(commandContext)))
@@ -329,8 +328,7 @@ const waitForLockHolderResponse = async (commandContext: CommandContext, until: 
     const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
     const commandRecord = rollout?.control.commands.find(({ id }) => id === sender.commandId);
     if (commandRecord !== undefined) {
-      if (commandRecord.rejection !== null)
-        return rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.rejection));
+      if (commandRecord.rejection !== null) return rejectCommand(input, 'command-refused', commandRecord.rejection);
       return buildCommandAcceptedResult(commandContext, rollout, APPLIED_COMMAND_TEXTS[commandContext.name]);
     }
     await input.clock
@@ -386,7 +384,7 @@ const chooseCommandTakeoverAction = (
 ): TakeoverOptions | TakeoverRefusal => {
   const { input, name } = commandContext;
   const rejectionReason = findTakeoverRejectionReason(commandContext, saved);
-  if (rejectionReason !== null) return { declineReason: formatCommandRejection(rejectionReason) };
+  if (rejectionReason !== null) return { declineReason: rejectionReason };
   if (isCommandAlreadySent(commandContext, saved)) return { stopReason: null, isSampleOnly: saved.phase === 'left' };
   const command = isPending || isAbortOfHaltedRollback(saved, name) ? null : buildRolloutCommand(commandContext);
   return { stopReason: null, command, isSampleOnly: name === 'pause', until: input.spec.until };

@@ -7,7 +7,6 @@ import { isCommandForAnotherRollout } from '../../base/model/run-order.ts';
 import type { ControlSpec } from '../../base/model/spec.ts';
 import type { CommandSender } from '../../base/ports/host.ts';
 import { findMissingMetricInputs } from '../../core/rollout/run.ts';
-import { formatCommandRejection } from '../../core/rollout/status.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { describeControllerStatus } from '../../report/controllers/describe.ts';
@@ -215,8 +214,7 @@ export const sendCommandToController = async (
       ),
     );
   const rejectionReason = explainCommandRejection(input, release, name, sender);
-  if (rejectionReason !== null)
-    return toJobResult(toRejectedOutcome('command-refused', formatCommandRejection(rejectionReason), subject));
+  if (rejectionReason !== null) return toJobResult(toRejectedOutcome('command-refused', rejectionReason, subject));
 
   const { login, commandId: id, rolloutId } = sender;
   const isRepeat = name === 'resume' && isRerunAwaitingApprovalAtUntilWeight(input, release, spec.until);
@@ -231,8 +229,7 @@ export const sendCommandToController = async (
       annotationValue: name,
     });
   const failureReason = updatedRelease.note.commands.find((command) => command.id === id)?.rejection ?? null;
-  if (failureReason !== null)
-    return toJobResult(toRejectedOutcome('command-refused', formatCommandRejection(failureReason), subject));
+  if (failureReason !== null) return toJobResult(toRejectedOutcome('command-refused', failureReason, subject));
   return followReleaseAfterCommand(input, updatedRelease, name);
 };
 

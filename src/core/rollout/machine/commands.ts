@@ -213,6 +213,3 @@ export const findReachedUntilGate = (rollout: Rollout): string | null => {
   if (getCurrentPlannedStep(rollout).mirror !== undefined) return null;
   return getCurrentPlannedStep(rollout).configuredWeight >= until.weight ? formatUntilGate(until) : null;
 };
-
-/** Formats the `reason` output of a job whose command was rejected. */
-export const formatCommandRejection = (why: string): string => `Command rejected: ${why}`;
