@@ -1,19 +1,28 @@
 /**
- * Converts a Markdown report to plain text for the job log. Markup is removed first, and HTML entities are decoded
- * afterwards. Untrusted text is encoded as entities (escape.ts), so it is never mistaken for markup.
+ * Converts a Markdown report to plain text for the job log and the terminal. Markup is removed first, and HTML entities
+ * are decoded afterwards. Untrusted text is encoded as entities (escape.ts), so it is never mistaken for markup.
  */
 
+import { formatTextTable, wrapText } from './text-layout.ts';
+
+const NO_BREAK_SPACE = '\u00a0';
+
+/** Inline code gets no-break spaces until the text is wrapped, so that a command stays on one line. */
 const stripInlineMarkdown = (markdown: string): string =>
   decodeHtmlEntities(
     markdown
+      .replace(/&nbsp;|\u00a0/g, ' ')
+      .replace(/`[^`]*`|<code>.*?<\/code>/g, (code) => code.replaceAll(' ', NO_BREAK_SPACE))
+      .replaceAll('`', '')
       .replace(/<\/?(?:sub|code|summary|details)>/g, '')
       .replace(/\[([^\]]*)\]\(([^)\s]+)\)/g, (_, text: string, url: string) => `${text} (${url})`)
-      .replace(/\*\*/g, '')
-      .replace(/&nbsp;|\u00a0/g, ' '),
+      .replace(/\*\*/g, ''),
   );
 
 export const decodeHtmlEntities = (text: string): string =>
-  text.replaceAll('&nbsp;', '\u00a0').replace(/&#(\d{1,7});/g, (_, digits: string) => decodeCodePoint(Number(digits)));
+  text
+    .replaceAll('&nbsp;', NO_BREAK_SPACE)
+    .replace(/&#(\d{1,7});/g, (_, digits: string) => decodeCodePoint(Number(digits)));
 
 const ZERO_WIDTH_SPACE = 0x200b;
 
@@ -24,25 +33,19 @@ const parseMarkdownTableRow = (row: string): readonly string[] =>
   row
     .replace(/^\| ?|\s*\|$/g, '')
     .split(/ ?\| ?/)
-    .map((cell) => stripInlineMarkdown(cell.replaceAll('`', '')).trim());
+    .map((cell) => stripInlineMarkdown(cell).trim());
 
-/** Aligns the columns of a Markdown table with spaces, and drops its separator row. */
-const formatPlainTextTable = (rows: readonly string[]): readonly string[] => {
-  const cells = rows.filter((row) => !/^\|[\s|:-]+\|$/.test(row) || !row.includes('-')).map(parseMarkdownTableRow);
-  const columns = Math.max(...cells.map((row) => row.length));
-  const widths = Array.from({ length: columns }, (_, index) =>
-    Math.max(...cells.map((row) => (row[index] ?? '').length)),
-  );
-  return cells.map((row) => `  ${row.map((cell, index) => cell.padEnd(widths[index] ?? 0)).join('  ')}`.trimEnd());
-};
+const isSeparatorRow = (row: string): boolean => /^\|[\s|:-]+\|$/.test(row) && row.includes('-');
 
-/** Converts a report line by line, treating code blocks, tables and ordinary text separately. */
-export const markdownToPlainText = (markdown: string): string => {
+/** Converts a report line by line. Tables and ordinary text are fitted into `width`, and code blocks are not. */
+export const markdownToPlainText = (markdown: string, width = Number.POSITIVE_INFINITY): string => {
   const lines: string[] = [];
+  const addFittedText = (text: string): void => void lines.push(text.replaceAll(NO_BREAK_SPACE, ' '));
   let fence: string | null = null;
   let table: string[] = [];
   const flushTable = (): void => {
-    if (table.length > 0) lines.push(...formatPlainTextTable(table));
+    const rows = table.filter((row) => !isSeparatorRow(row)).map(parseMarkdownTableRow);
+    if (rows.length > 0) addFittedText(formatTextTable(rows, width, '  '));
     table = [];
   };
   for (const line of markdown.split('\n')) {
@@ -52,17 +55,8 @@ export const markdownToPlainText = (markdown: string): string => {
       flushTable();
       if (fence === null && fenceMarker !== undefined) fence = fenceMarker;
       else if (fence !== null && line === fence) fence = null;
-      else
-        lines.push(
-          fence === null
-            ? stripInlineMarkdown(
-                line
-                  .replace(/^#{3,4} /, '')
-                  .replace(/^\* /, '- ')
-                  .replaceAll('`', ''),
-              )
-            : line,
-        );
+      else if (fence !== null) lines.push(line);
+      else addFittedText(wrapText(stripInlineMarkdown(line.replace(/^#{3,4} /, '').replace(/^\* /, '- ')), width));
     }
   }
   flushTable();

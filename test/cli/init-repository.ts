@@ -77,6 +77,8 @@ export const openInitRepository = (
           isLive: false,
           writeStdout: print,
           writeStderr: print,
+          writeMessage: print,
+          getWidth: () => Number.POSITIVE_INFINITY,
           drawLiveView: ignore,
           maskSecrets: ignore,
         },

@@ -24,7 +24,7 @@ export const listenForInterrupts = (terminal: Terminal, name: string): Interrupt
     cancelController.abort();
     if (!terminal.isInteractive || Date.now() - firstInterruptAt < DUPLICATE_SIGINT_WINDOW_MS) return;
     terminal.drawLiveView(null);
-    terminal.writeStderr(
+    terminal.writeMessage(
       `Exited without cleaning up. To finish the cleanup, run \`${name} sweep\` with the same target`,
       'red',
     );

@@ -30,17 +30,17 @@ const STYLES_BY_LOG_LEVEL: Partial<Record<JournalEntry['level'], TerminalStyle>>
  * Creates the CLI's log, which prints each warning and one-line notice only once. They would otherwise repeat, because
  * `run` also reads the configuration for its plan, and `status --watch` reads it on every poll.
  */
-const createTerminalLog = ({ writeStderr }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
+const createTerminalLog = ({ writeMessage }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
   const printedTexts = new Set<string>();
   const printOnce = (text: string, style: TerminalStyle): void => {
-    if (!printedTexts.has(text)) writeStderr(rewordMessageForCli(text, name), style);
+    if (!printedTexts.has(text)) writeMessage(rewordMessageForCli(text, name), style);
     printedTexts.add(text);
   };
   return {
     entry: (entry) => {
       if (entry.level === 'debug' && !isVerbose) return;
       const text = rewordMessageForCli(formatJournalEntryLines(entry).join('\n'), name);
-      writeStderr(text, STYLES_BY_LOG_LEVEL[entry.level]);
+      writeMessage(text, STYLES_BY_LOG_LEVEL[entry.level]);
     },
     warning: (text) => printOnce(`Warning: ${text}`, 'yellow'),
     headline: (text) => printOnce(text, 'dim'),

@@ -10,7 +10,8 @@ export const runMigrateSubcommand = async (cli: CliContext): Promise<number> => 
   const outcome = toMigrationOutcome(translation);
   if (translation.ok) {
     const print = isJsonOutput(cli) ? cli.terminal.writeStderr : cli.terminal.writeStdout;
-    print(markdownToPlainText(renderMigrationLog(translation.value)));
+    const width = cli.terminal.getWidth(isJsonOutput(cli) ? 'stderr' : 'stdout');
+    print(markdownToPlainText(renderMigrationLog(translation.value), width));
   }
   if (!translation.ok || isJsonOutput(cli)) printOutcome(cli, { outcome, failedPods: [] });
   return getCliExitCode(outcome, true);

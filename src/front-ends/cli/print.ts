@@ -11,6 +11,7 @@ import { renderReportDocument, SUMMARY_SIZE_LIMIT } from '../../report/document.
 import { toPlainText } from '../../report/inline.ts';
 import { markdownToPlainText } from '../../report/plain-text.ts';
 import { buildResultOutput, type ResultJson } from '../../report/result.ts';
+import { wrapText } from '../../report/text-layout.ts';
 import type { ReportingContext } from '../bootstrap/reporting.ts';
 import type { CliContext } from './subcommand.ts';
 import { rewordMessageForCli } from './wording.ts';
@@ -54,7 +55,8 @@ const suggestWhereToLook = (outcome: RunOutcome, program: string, command: strin
 
 /** Report sections that are collapsed in a pull request comment are printed only with `--verbose`. */
 export const formatTerminalReport = (
-  { programName, options, run }: CliContext,
+  { programName, options, run, terminal }: CliContext,
+  stream: 'stdout' | 'stderr',
   runResult: JobResult,
   reporting?: ReportingContext,
 ): string => {
@@ -63,18 +65,20 @@ export const formatTerminalReport = (
     buildCliReportOptions(runResult, reporting),
   );
   const sections = report.sections.filter(({ title }) => title === null || options['verbose'] === true);
+  const width = terminal.getWidth(stream);
   const text = markdownToPlainText(
     rewordMessageForCli(renderReportDocument({ ...report, sections }, 'unfolded', SUMMARY_SIZE_LIMIT), programName),
+    width,
   );
   const hiddenTitles = report.sections
     .filter((section) => !sections.includes(section))
     .map(({ title }) => title)
     .filter((title) => title !== null)
     .map((title) => toPlainText(title));
-  const hint = suggestWhereToLook(runResult.outcome, programName, run.inputs.values['command'] ?? '');
-  if (hint !== null) return `${text}\n\n${hint}`;
+  let hint = suggestWhereToLook(runResult.outcome, programName, run.inputs.values['command'] ?? '');
   const canRepeat = runResult.outcome.kind !== 'finished';
-  return hiddenTitles.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${hiddenTitles.join(' · ')}` : text;
+  if (hiddenTitles.length > 0 && canRepeat) hint ??= `--verbose also prints: ${hiddenTitles.join(' · ')}`;
+  return hint === null ? text : `${text}\n\n${wrapText(hint, width)}`;
 };
 
 /**
@@ -101,6 +105,7 @@ export const saveFullReport = async (
 export const printOutcome = (cli: CliContext, runResult: JobResult, reporting?: ReportingContext): void => {
   const { writeStdout, writeStderr } = cli.terminal;
   if (isJsonOutput(cli)) writeStdout(toLogSafeJson(buildResultJson(runResult, reporting), 2));
-  else if (runResult.outcome.kind === 'rejected') writeStderr(formatTerminalReport(cli, runResult, reporting));
-  else writeStdout(formatTerminalReport(cli, runResult, reporting));
+  else if (runResult.outcome.kind === 'rejected')
+    writeStderr(formatTerminalReport(cli, 'stderr', runResult, reporting));
+  else writeStdout(formatTerminalReport(cli, 'stdout', runResult, reporting));
 };

@@ -25,7 +25,7 @@ const readInputsAndRun = async (
     ...listInputSecrets(flags.values),
     ...listInputSecrets({ kubeconfig: env['KUBECONFIG'] ?? '' }),
   ]);
-  for (const error of flags.errors) terminal.writeStderr(`Error: ${error}`, 'red');
+  for (const error of flags.errors) terminal.writeMessage(`Error: ${error}`, 'red');
   if (flags.errors.length > 0) return EXIT_CODES.rejected;
   const { cancelSignal, interrupt } = listenForInterrupts(terminal, programName);
   const run = createCliInvocation({
@@ -43,7 +43,7 @@ const readInputsAndRun = async (
   const cli = { programName, run, workspace, options: parsedOptions, terminal, interrupt };
   const runWithDefaults = await withRepositoryDefaults(cli);
   if (runWithDefaults.ok) return subcommand.run({ ...cli, run: runWithDefaults.value });
-  terminal.writeStderr(`Error: ${runWithDefaults.problem}`, 'red');
+  terminal.writeMessage(`Error: ${runWithDefaults.problem}`, 'red');
   return EXIT_CODES.rejected;
 };
 
@@ -59,7 +59,7 @@ export const runSubcommand = async (
     return await readInputsAndRun(name, subcommand, parsedOptions, terminal, secrets);
   } catch (error) {
     terminal.drawLiveView(null);
-    terminal.writeStderr(`Internal error: ${secrets.hide(getErrorMessage(error))}. Please report this bug`, 'red');
+    terminal.writeMessage(`Internal error: ${secrets.hide(getErrorMessage(error))}. Please report this bug`, 'red');
     if (error instanceof Error && parsedOptions['verbose'] === true)
       terminal.writeStderr(secrets.hide(error.stack ?? ''));
     return EXIT_CODES.needsAttention;

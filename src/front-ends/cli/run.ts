@@ -59,7 +59,7 @@ export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => 
   const { run, terminal, programName } = cli;
   if (cli.options['yes'] === true) return runRolloutSubcommand(cli);
   if (!terminal.isInteractive) {
-    terminal.writeStderr(
+    terminal.writeMessage(
       `Error: There is no terminal to confirm the release. Add --yes, or use \`${programName} plan\``,
       'red',
     );
@@ -73,7 +73,7 @@ export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => 
     printOutcome(cli, result, reporting);
     return getCliExitCode(result.outcome, true);
   }
-  terminal.writeStderr(formatTerminalReport(cli, result, reporting));
+  terminal.writeStderr(formatTerminalReport(cli, 'stderr', result, reporting));
   const confirmation = await confirm({
     message: 'Start the rollout?',
     initialValue: false,

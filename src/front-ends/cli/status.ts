@@ -9,6 +9,7 @@ import { toPlainText } from '../../report/inline.ts';
 import { formatClockTime } from '../../report/numbers.ts';
 import { getOutcomeReason } from '../../report/result.ts';
 import { describeSearchScope } from '../../report/searched.ts';
+import { wrapText } from '../../report/text-layout.ts';
 import { type ExecutionResult, executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';
 import { EXIT_CODES } from './exit-codes.ts';
 import { captureKeyboardInput } from './live.ts';
@@ -29,6 +30,9 @@ const describeNoRollout = (outcome: RunOutcome): string =>
   'searchScope' in outcome
     ? `No rollout is open. ${toPlainText(describeSearchScope(outcome.searchScope))}`
     : 'No rollout is open';
+
+const printStatusText = ({ terminal, programName }: CliContext, text: string): void =>
+  terminal.writeStdout(wrapText(rewordMessageForCli(text, programName), terminal.getWidth('stdout')));
 
 /** Formats one status line for each rollout, with its metrics. */
 const formatStatusLines = (entries: readonly RolloutEntry[], now: Ms): readonly string[] =>
@@ -61,8 +65,9 @@ const createStatusPrinter = (
     const openNames = entries.map(formatRolloutName);
     for (const entry of previousEntries) {
       if (openNames.includes(formatRolloutName(entry))) continue;
-      const lastTitle = rewordMessageForCli(formatStatusEntryTitle(entry, now), cli.programName);
-      writeStdout(
+      const lastTitle = formatStatusEntryTitle(entry, now);
+      printStatusText(
+        cli,
         `${formatClockTime(now)}  ${formatRolloutName(entry)} has ended. Last seen: ${lastTitle}. \`${cli.programName} history\` shows the outcome`,
       );
     }
@@ -77,7 +82,8 @@ const createStatusPrinter = (
       return;
     }
     const lines = entries.length === 0 ? [describeNoRollout(result.outcome)] : formatStatusLines(entries, now);
-    for (const line of lines) if (!printedLines.includes(line)) writeStdout(`${formatClockTime(now)}  ${line}`);
+    for (const line of lines)
+      if (!printedLines.includes(line)) printStatusText(cli, `${formatClockTime(now)}  ${line}`);
     printedLines = lines;
   };
 };
@@ -102,7 +108,7 @@ const watchRollouts = async (
     if (entries !== null) printStatus(pollResult, entries);
     else if (wasClusterReachable) {
       cli.terminal.drawLiveView(null);
-      cli.terminal.writeStderr(`Warning: ${getOutcomeReason(pollResult.result.outcome).text}. Retrying`, 'yellow');
+      cli.terminal.writeMessage(`Warning: ${getOutcomeReason(pollResult.result.outcome).text}. Retrying`, 'yellow');
     }
     wasClusterReachable = entries !== null;
     await systemClock.sleepUntil(systemClock.now() + POLL_INTERVAL_MS, cancelSignal).catch(() => undefined);
@@ -122,10 +128,14 @@ export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
   // Several rollouts are printed as the report's table, in which they are easier to compare.
   if (firstEntry === undefined || others.length > 0 || isJsonOutput(cli))
     printOutcome(cli, firstResult.result, firstResult.reporting);
-  else cli.terminal.writeStdout(renderStatusEntry(firstEntry, systemClock.now(), (_, text) => text));
+  else
+    printStatusText(
+      cli,
+      renderStatusEntry(firstEntry, systemClock.now(), (_, text) => text),
+    );
   if (firstEntry !== undefined && !isJsonOutput(cli) && cli.run.inputs.values['namespace'] === '*') {
     const target = others.length === 0 ? `${firstEntry.deployment} -n ${firstEntry.namespace}` : 'NAME -n NAMESPACE';
-    cli.terminal.writeStderr(`\nTo stop a rollout: ${cli.programName} abort ${target}`, 'dim');
+    cli.terminal.writeMessage(`\nTo stop a rollout: ${cli.programName} abort ${target}`, 'dim');
   }
   return getCliExitCode(firstResult.result.outcome, true);
 };

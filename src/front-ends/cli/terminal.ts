@@ -8,6 +8,7 @@ import { escapeWorkflowCommands } from '../../base/util/workflow-commands.ts';
 import { isOrdinaryWord } from '../../config/secrets/known-values.ts';
 import { selectSecretsForSubstringMasking } from '../../config/secrets/secrets.ts';
 import { revealInvisibleCharacters } from '../../report/escape.ts';
+import { wrapText } from '../../report/text-layout.ts';
 
 export type TerminalStyle = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 export type Colorize = (style: TerminalStyle, text: string) => string;
@@ -21,6 +22,10 @@ export interface Terminal {
   readonly writeStdout: (text: string, style?: TerminalStyle) => void;
   /** Writes a sanitised line to stderr, above the live view. */
   readonly writeStderr: (text: string, style?: TerminalStyle) => void;
+  /** Writes prose to stderr. In a terminal, it is wrapped at words. */
+  readonly writeMessage: (text: string, style?: TerminalStyle) => void;
+  /** Returns the stream's number of columns, which is infinite for a file or a pipe. */
+  readonly getWidth: (stream: 'stdout' | 'stderr') => number;
   /**
    * Draws the live view on stderr, or removes it if `frame` is null. Secrets are masked, but control characters are not
    * escaped.
@@ -46,6 +51,8 @@ const createSecretRedactor = (secrets: readonly string[]): ((text: string) => st
   return (text) => redactFragments(longestFirst.reduce((rest, secret) => rest.replaceAll(secret, '***'), text));
 };
 
+const getWidth: Terminal['getWidth'] = (stream) => process[stream].columns || Number.POSITIVE_INFINITY;
+
 export const createTerminal = (environment: EnvironmentVariables): Terminal => {
   const { stdin, stdout, stderr } = process;
   // The live view is created with its first frame, because its library is slow to load.
@@ -62,14 +69,18 @@ export const createTerminal = (environment: EnvironmentVariables): Terminal => {
       if (currentFrame !== null) view?.(currentFrame);
     };
   };
+  const writeStderr = createLineWriter(stderr);
   return {
     isInteractive: stdin.isTTY === true && stderr.isTTY === true,
     isLive: stdout.isTTY === true && stderr.isTTY === true && environment['TERM'] !== 'dumb' && !environment['CI'],
     writeStdout: createLineWriter(stdout),
-    writeStderr: createLineWriter(stderr),
+    writeStderr,
+    // Secrets are redacted first, because a line break inside one would hide it from the redactor.
+    writeMessage: (text, style) => writeStderr(wrapText(redact(text), getWidth('stderr')), style),
+    getWidth,
     drawLiveView: (frame) => {
       if (frame === null && currentFrame !== null) view?.clear();
-      currentFrame = frame === null ? null : redact(frame);
+      currentFrame = frame === null ? null : wrapText(redact(frame), getWidth('stderr'));
       if (currentFrame === null) return;
       view ??= createLogUpdate(stderr, { showCursor: true });
       view(currentFrame);

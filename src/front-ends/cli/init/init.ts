@@ -10,6 +10,7 @@ import { GENERATED_CONFIG_PATH } from '../../../config/migrate/print/check.ts';
 import { toActionsExpression } from '../../../config/migrate/row.ts';
 import { findWorkspacePathProblem } from '../../../config/text/path.ts';
 import type { PermissionsInput } from '../../../releases/commands/permissions.ts';
+import { wrapText } from '../../../report/text-layout.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { withInputValues } from '../invocation.ts';
 import type { CliContext } from '../subcommand.ts';
@@ -179,6 +180,6 @@ export const runInit = async (cli: CliContext): Promise<number> => {
     }
     cli.terminal.writeStdout(`Wrote ${toPathFromCurrentDirectory(cli, path)}`, 'green');
   }
-  cli.terminal.writeStdout(formatInitNextSteps(cli, generation.value));
+  cli.terminal.writeStdout(wrapText(formatInitNextSteps(cli, generation.value), cli.terminal.getWidth('stdout')));
   return EXIT_CODES.ok;
 };

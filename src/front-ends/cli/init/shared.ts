@@ -29,10 +29,10 @@ export type StopReason = RunOutcome | string | typeof INTERRUPTED;
 /** Prints the reason why the subcommand stopped, and returns the exit code. */
 export const printWhySubcommandStopped = (cli: CliContext, reason: StopReason): number => {
   if (reason === INTERRUPTED || cli.run.cancelSignal.aborted) {
-    cli.terminal.writeStderr('Interrupted. Nothing was written');
+    cli.terminal.writeMessage('Interrupted. Nothing was written');
     return EXIT_CODES.interrupted;
   }
-  if (typeof reason === 'string') cli.terminal.writeStderr(`Error: ${reason}`, 'red');
+  if (typeof reason === 'string') cli.terminal.writeMessage(`Error: ${reason}`, 'red');
   else printOutcome(cli, { outcome: reason, failedPods: [] });
   return EXIT_CODES.rejected;
 };
