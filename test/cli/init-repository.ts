@@ -80,6 +80,8 @@ export const openInitRepository = (
           writeMessage: print,
           getWidth: () => Number.POSITIVE_INFINITY,
           drawLiveView: ignore,
+          showProgress: ignore,
+          pauseProgress: () => ignore,
           maskSecrets: ignore,
         },
         colorize: (_, text) => text,

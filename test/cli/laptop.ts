@@ -9,7 +9,7 @@ import { GOOD_IMAGE, inShop, type Shop, type ShopOptions } from '../acceptance/h
 import { type Pty, startInPty } from './pty.ts';
 
 export const CLI_CHECKOUT_PATH = resolve(process.env['CLI_CHECKOUT'] ?? '.');
-const CLI_COMMAND = [process.execPath, join(CLI_CHECKOUT_PATH, 'bin/canary-rollout.cjs')];
+export const CLI_COMMAND = [process.execPath, join(CLI_CHECKOUT_PATH, 'bin/canary-rollout.cjs')];
 
 export const GOOD_RELEASE_ARGS = ['checkout', '--image', GOOD_IMAGE, '--weights', '50', '--drain', '1s'] as const;
 

@@ -18,6 +18,7 @@ export interface Interrupts {
  */
 export const listenForInterrupts = (terminal: Terminal, name: string): Interrupts => {
   const cancelController = new AbortController();
+  cancelController.signal.addEventListener('abort', () => terminal.showProgress('Stopping safely'));
   let firstInterruptAt: number | null = null;
   const interrupt = (): void => {
     firstInterruptAt ??= Date.now();

@@ -53,7 +53,7 @@ const createTerminalLog = ({ writeMessage }: Terminal, name: string, isVerbose: 
  */
 const createCachedClusterConnector = (
   parsedOptions: ParsedOptions,
-  isInteractive: boolean,
+  { isInteractive, pauseProgress }: Terminal,
 ): typeof createClusterClient => {
   const { as, asGroup, asUid } = parsedOptions;
   const impersonate = {
@@ -63,7 +63,11 @@ const createCachedClusterConnector = (
   };
   let connection: ReturnType<typeof createClusterClient> | null = null;
   return (options) => {
-    connection ??= createClusterClient({ ...options, impersonate, isInteractive });
+    if (connection !== null) return connection;
+    // A credential plugin may prompt for a login during this call.
+    const resumeProgress = pauseProgress();
+    connection = createClusterClient({ ...options, impersonate, isInteractive });
+    resumeProgress();
     return connection;
   };
 };
@@ -122,7 +126,7 @@ export const createCliInvocation = (options: InvocationOptions): Invocation => {
     secrets,
     maskSecrets: terminal.maskSecrets,
     commandLinePaths,
-    connectToCluster: createCachedClusterConnector(parsedOptions, terminal.isInteractive),
+    connectToCluster: createCachedClusterConnector(parsedOptions, terminal),
     skipsGitHub: !('github-token' in values) && values['comment'] !== 'true' && values['commit-status'] !== 'true',
   });
 };

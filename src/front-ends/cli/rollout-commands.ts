@@ -35,6 +35,7 @@ const defineRolloutSubcommand = (definition: Omit<Subcommand, 'run'> & Partial<S
 export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   defineRolloutSubcommand({
     name: 'plan',
+    activity: 'Running the pre-flight checks',
     summary: 'Run the pre-flight checks and print the plan, without changing anything',
     inputsInHelp: RELEASE_INPUTS,
     options: [buildTagOption()],
@@ -49,6 +50,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   }),
   defineRolloutSubcommand({
     name: 'run',
+    activity: 'Running the pre-flight checks',
     summary: 'Release a new version',
     details: 'Prints the plan and asks first. Ctrl-C returns all traffic to stable.',
     inputsInHelp: RELEASE_INPUTS,
@@ -64,6 +66,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   }),
   defineRolloutSubcommand({
     name: 'status',
+    activity: 'Reading the rollouts',
     summary: 'Show open rollouts',
     inputsInHelp: [...TARGET_INPUTS, 'page', 'cluster-name'],
     options: [new Option('-w, --watch', 'Keep updating until Ctrl-C. Changes nothing.'), buildAllNamespacesOption()],
@@ -75,6 +78,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   }),
   defineRolloutSubcommand({
     name: 'history',
+    activity: 'Reading the release history',
     summary: 'List the last 20 releases, with their outcomes',
     inputsInHelp: TARGET_INPUTS,
     options: [buildAllNamespacesOption()],
@@ -86,12 +90,14 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   }),
   defineRolloutSubcommand({
     name: 'pause',
+    activity: 'Pausing the rollout',
     summary: 'Hold a rollout at its current weight',
     inputsInHelp: TARGET_INPUTS,
     examples: [['Hold the weight', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({
     name: 'resume',
+    activity: 'Resuming the rollout',
     summary: 'Continue a paused rollout, or approve its step',
     details: TAKEOVER_HELP,
     inputsInHelp: [...TAKEOVER_INPUTS, 'until'],
@@ -100,6 +106,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   }),
   defineRolloutSubcommand({
     name: 'promote',
+    activity: 'Promoting the rollout',
     summary: 'Skip the remaining steps and promote',
     details: TAKEOVER_HELP,
     inputsInHelp: TAKEOVER_INPUTS,
@@ -108,12 +115,14 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   }),
   defineRolloutSubcommand({
     name: 'abort',
+    activity: 'Aborting the rollout',
     summary: 'Return all traffic to stable and remove the canary',
     inputsInHelp: TARGET_INPUTS,
     examples: [['Stop a rollout, wherever it was started', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({
     name: 'rollback',
+    activity: 'Checking and releasing the previous version',
     summary: 'Release the previous version again',
     details: 'For a release that is already promoted. Use `abort` for an open rollout.',
     inputsInHelp: [...TARGET_INPUTS, 'helm', 'apply', 'skip-analysis', ...ANALYSIS_INPUTS],
@@ -122,6 +131,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   }),
   defineRolloutSubcommand({
     name: 'sweep',
+    activity: 'Checking and recovering rollouts',
     summary: 'Recover orphaned rollouts',
     inputsInHelp: TAKEOVER_INPUTS,
     options: [buildAllNamespacesOption()],
@@ -129,6 +139,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   }),
   defineRolloutSubcommand({
     name: 'migrate',
+    activity: 'Converting the configuration',
     summary: 'Convert the configuration of Flagger, Argo Rollouts or k8s-deploy',
     inputsInHelp: ['from', 'deployment'],
     examples: [

@@ -41,6 +41,7 @@ const readInputsAndRun = async (
   });
   for (const warning of flags.warnings) run.log.warning(warning);
   const cli = { programName, run, workspace, options: parsedOptions, terminal, interrupt };
+  terminal.showProgress(subcommand.activity);
   const runWithDefaults = await withRepositoryDefaults(cli);
   if (runWithDefaults.ok) return subcommand.run({ ...cli, run: runWithDefaults.value });
   terminal.writeMessage(`Error: ${runWithDefaults.problem}`, 'red');
@@ -63,5 +64,7 @@ export const runSubcommand = async (
     if (error instanceof Error && parsedOptions['verbose'] === true)
       terminal.writeStderr(secrets.hide(error.stack ?? ''));
     return EXIT_CODES.needsAttention;
+  } finally {
+    terminal.showProgress(null);
   }
 };

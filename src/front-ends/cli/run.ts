@@ -39,6 +39,7 @@ export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = genera
   const { reporting, result, spec } = await executeActionOrCliCommand({ ...cli.run, onRolloutUpdate }, ids).finally(
     stop,
   );
+  cli.terminal.showProgress('Sending the reports');
   const hasRun = reporting.journal.entries().length > 0;
   if (hasRun) cli.terminal.writeStderr('');
   const sharesScreenWithLog = cli.terminal.isLive && !isJsonOutput(cli);
@@ -55,9 +56,14 @@ export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = genera
   return getCliExitCode(result.outcome, spec?.command !== 'abort' && (spec?.failOnRollback ?? true));
 };
 
+const runRelease = (cli: CliContext, ids?: RunIds): Promise<number> => {
+  cli.terminal.showProgress('Checking and releasing the new version');
+  return runRolloutSubcommand(cli, ids);
+};
+
 export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => {
   const { run, terminal, programName } = cli;
-  if (cli.options['yes'] === true) return runRolloutSubcommand(cli);
+  if (cli.options['yes'] === true) return runRelease(cli);
   if (!terminal.isInteractive) {
     terminal.writeMessage(
       `Error: There is no terminal to confirm the release. Add --yes, or use \`${programName} plan\``,
@@ -74,13 +80,14 @@ export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => 
     return getCliExitCode(result.outcome, true);
   }
   terminal.writeStderr(formatTerminalReport(cli, 'stderr', result, reporting));
+  terminal.showProgress(null);
   const confirmation = await confirm({
     message: 'Start the rollout?',
     initialValue: false,
     output: process.stderr,
     signal: run.cancelSignal,
   });
-  if (confirmation === true) return runRolloutSubcommand(withoutPlanWarningsInLog(cli, result.outcome), ids);
+  if (confirmation === true) return runRelease(withoutPlanWarningsInLog(cli, result.outcome), ids);
   terminal.writeStderr('Nothing was changed');
   return confirmation === false ? EXIT_CODES.rejected : EXIT_CODES.interrupted;
 };

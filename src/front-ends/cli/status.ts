@@ -121,6 +121,7 @@ const watchRollouts = async (
 export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
   const ids = generateRunIds();
   const firstResult = await executeActionOrCliCommand(cli.run, ids);
+  cli.terminal.showProgress(null);
   const entries = getListedRollouts(firstResult);
   if (entries !== null && cli.options['watch'] === true)
     return watchRollouts(cli, firstResult, () => executeActionOrCliCommand(cli.run, ids));

@@ -24,6 +24,8 @@ export interface Subcommand {
   readonly name: string;
   /** A one-line description for the list of commands. */
   readonly summary: string;
+  /** The text of the progress line. Null if the subcommand waits only for its standard input. */
+  readonly activity: string | null;
   /** Further description for the subcommand's own help page. */
   readonly details?: string;
   /** Examples for the help page. Each has a comment, and the arguments that follow the subcommand's name. */

@@ -1,14 +1,19 @@
 // The CLI's terminal output. Results go to stdout, and progress, warnings and prompts go to stderr.
 
+import { fstatSync } from 'node:fs';
 import { styleText } from 'node:util';
 import { createLogUpdate } from 'log-update';
 import type { EnvironmentVariables } from '../../base/ports/host.ts';
+import { formatDuration } from '../../base/util/format.ts';
 import { createSecretFragmentRedactor } from '../../base/util/redact.ts';
 import { escapeWorkflowCommands } from '../../base/util/workflow-commands.ts';
 import { isOrdinaryWord } from '../../config/secrets/known-values.ts';
 import { selectSecretsForSubstringMasking } from '../../config/secrets/secrets.ts';
 import { revealInvisibleCharacters } from '../../report/escape.ts';
 import { wrapText } from '../../report/text-layout.ts';
+
+/** The progress line first appears after one interval, so a fast command never shows it. */
+const PROGRESS_INTERVAL_MS = 1_000;
 
 export type TerminalStyle = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 export type Colorize = (style: TerminalStyle, text: string) => string;
@@ -31,6 +36,12 @@ export interface Terminal {
    * escaped.
    */
   readonly drawLiveView: (frame: string | null) => void;
+  /**
+   * Shows the activity and its elapsed time on stderr while there is no live view, or stops if `activity` is null.
+   */
+  readonly showProgress: (activity: string | null) => void;
+  /** Hides the progress line until the returned function is called, so that a prompt can use the terminal. */
+  readonly pauseProgress: () => () => void;
   readonly colorize: Colorize;
   readonly maskSecrets: (secrets: readonly string[]) => void;
 }
@@ -70,22 +81,52 @@ export const createTerminal = (environment: EnvironmentVariables): Terminal => {
     };
   };
   const writeStderr = createLineWriter(stderr);
+  const colorize = createColorizer(stderr, environment);
+  const canRedraw = stderr.isTTY === true && environment['TERM'] !== 'dumb' && !environment['CI'];
+  // The reader of a pipe, such as less or kubectl, may write to the same terminal.
+  const canShowProgress = canRedraw && !fstatSync(stdout.fd).isFIFO() && !fstatSync(stdout.fd).isSocket();
+
+  const drawFrame = (frame: string | null): void => {
+    if (frame === null && currentFrame !== null) view?.clear();
+    currentFrame = frame === null ? null : wrapText(redact(frame), getWidth('stderr'));
+    if (currentFrame === null) return;
+    view ??= createLogUpdate(stderr, { showCursor: true });
+    view(currentFrame);
+  };
+
+  let hasLiveView = false;
+  let progress: { readonly activity: string; readonly timer: NodeJS.Timeout } | null = null;
+  const showProgress: Terminal['showProgress'] = (activity) => {
+    clearInterval(progress?.timer);
+    progress = null;
+    if (!hasLiveView) drawFrame(null);
+    if (activity === null || !canShowProgress) return;
+    const startedAt = Date.now();
+    const redraw = (): void => {
+      if (!hasLiveView) drawFrame(colorize('dim', `${activity}… ${formatDuration(Date.now() - startedAt)}`));
+    };
+    progress = { activity, timer: setInterval(redraw, PROGRESS_INTERVAL_MS).unref() };
+  };
+
   return {
     isInteractive: stdin.isTTY === true && stderr.isTTY === true,
-    isLive: stdout.isTTY === true && stderr.isTTY === true && environment['TERM'] !== 'dumb' && !environment['CI'],
+    isLive: stdout.isTTY === true && canRedraw,
     writeStdout: createLineWriter(stdout),
     writeStderr,
     // Secrets are redacted first, because a line break inside one would hide it from the redactor.
     writeMessage: (text, style) => writeStderr(wrapText(redact(text), getWidth('stderr')), style),
     getWidth,
     drawLiveView: (frame) => {
-      if (frame === null && currentFrame !== null) view?.clear();
-      currentFrame = frame === null ? null : wrapText(redact(frame), getWidth('stderr'));
-      if (currentFrame === null) return;
-      view ??= createLogUpdate(stderr, { showCursor: true });
-      view(currentFrame);
+      hasLiveView = frame !== null;
+      drawFrame(frame);
     },
-    colorize: createColorizer(stderr, environment),
+    showProgress,
+    pauseProgress: () => {
+      const activity = progress?.activity ?? null;
+      showProgress(null);
+      return () => showProgress(activity);
+    },
+    colorize,
     maskSecrets: (newSecrets) => {
       const previousCount = secrets.size;
       for (const secret of newSecrets) if (secret.trim() !== '') secrets.add(secret.trim());

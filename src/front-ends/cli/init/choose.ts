@@ -31,13 +31,14 @@ export const promptForChoice = async <Value>(
       `Found more than one ${noun}, and there is no terminal to ask. Add one of:\n  ${lines.join('\n  ')}`,
     );
   }
+  const resumeProgress = terminal.pauseProgress();
   const selection = await select({
     message: `Which ${noun}?`,
     options: choices.map(({ label }, index) => ({ value: index, label: revealInvisibleCharacters(label) })),
     maxItems: 12,
     output: process.stderr,
     signal: run.cancelSignal,
-  });
+  }).finally(resumeProgress);
   return isCancel(selection) ? problem(INTERRUPTED) : ok((choices[selection] ?? first).value);
 };
 
@@ -53,12 +54,13 @@ export const promptForText = async (
   { question, initialValue = '', unansweredError }: TextPrompt,
 ): Promise<Result<string, StopReason>> => {
   if (!terminal.isInteractive) return problem(unansweredError);
+  const resumeProgress = terminal.pauseProgress();
   const answer = await text({
     message: question,
     initialValue: initialValue,
     output: process.stderr,
     signal: run.cancelSignal,
-  });
+  }).finally(resumeProgress);
   if (isCancel(answer)) return problem(INTERRUPTED);
   return answer.trim() === '' ? problem(unansweredError) : ok(answer.trim());
 };

@@ -8,6 +8,7 @@ const buildCiUserOption = (): Option =>
 
 export const INIT_SUBCOMMAND: Subcommand = {
   name: 'init',
+  activity: 'Inspecting the app and its metrics',
   summary: 'Write workflows, a config file and RBAC for a running app',
   details:
     'Finds the Deployment, its Helm release or kustomization, its route and its metrics, and asks if there are several. Any other input is copied into the files, with references to repository secrets in place of credentials. Nothing is written to the cluster.',
@@ -57,6 +58,7 @@ export const INIT_SUBCOMMAND: Subcommand = {
 
 export const RBAC_SUBCOMMAND: Subcommand = {
   name: 'rbac',
+  activity: 'Collecting the RBAC permissions',
   summary: 'Print the ServiceAccount and Roles that a configuration needs',
   details: 'Reads the route, the autoscaler and the policies from the cluster, and changes nothing.',
   inputsInHelp: ['deployment', 'config', 'route', 'helm', 'apply'],
@@ -73,6 +75,7 @@ export const RBAC_SUBCOMMAND: Subcommand = {
 
 export const KUBECONFIG_SUBCOMMAND: Subcommand = {
   name: 'kubeconfig',
+  activity: null,
   summary: 'Print a kubeconfig for CI, from a token on standard input',
   details: 'It has the server and CA of the current context, and none of your own credentials.',
   inputsInHelp: [],
