@@ -105,13 +105,17 @@ describe.concurrent('the CLI without a terminal', () => {
   );
 
   test(
-    'SIGTERM aborts the rollout, cleans up and exits with 130',
+    'SIGTERM aborts the rollout, cleans up, exits with 130 and blames no workflow',
     withLaptopAndCluster({}, async (laptop, shop) => {
       const run = laptop.start(['run', ...GOOD_RELEASE_ARGS, '-y', ...JSON_OUTPUT]);
       await run.prints(/Holding for/);
       run.child.kill('SIGTERM');
 
       expect(getExitCodeAndStatus(await run.done)).toEqual([130, 'aborted']);
+      const { stderr } = await run.done;
+      const report = readFileSync(/Full report: (.+)/.exec(stderr)?.[1] ?? '', 'utf8');
+      for (const text of [stderr, report, (await laptop.run(['history'])).stdout])
+        expect(text).not.toMatch(/workflow\s+run/);
       await expectCleanedUp(shop);
     }),
   );

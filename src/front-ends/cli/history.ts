@@ -11,6 +11,7 @@ import { readReleaseHistory } from '../bootstrap/read-history.ts';
 import { EXIT_CODES } from './exit-codes.ts';
 import { isJsonOutput, printOutcome } from './print.ts';
 import type { CliContext } from './subcommand.ts';
+import { rewordMessageForCli } from './wording.ts';
 
 const HEADER = ['ENDED (UTC)', 'DEPLOYMENT', 'VERSION', 'OUTCOME', 'REASON', 'BY', 'LINK'];
 
@@ -32,8 +33,12 @@ const listReleaseCells = (release: ListedRelease): readonly string[] => {
   return cells;
 };
 
-export const formatReleaseHistory = (releases: readonly ListedRelease[], width: number): string =>
-  formatTextTable([HEADER, ...releases.map(listReleaseCells)], width);
+const printReleaseTable = ({ terminal, programName }: CliContext, releases: readonly ListedRelease[]): void => {
+  const rows = releases.map((release) =>
+    listReleaseCells({ ...release, reason: rewordMessageForCli(release.reason, programName) }),
+  );
+  terminal.writeStdout(formatTextTable([HEADER, ...rows], terminal.getWidth('stdout')));
+};
 
 export const runHistorySubcommand = async (cli: CliContext): Promise<number> => {
   const history = await readReleaseHistory(cli.run);
@@ -43,8 +48,7 @@ export const runHistorySubcommand = async (cli: CliContext): Promise<number> => 
   }
   const { releases, searchScope } = history.value;
   if (isJsonOutput(cli)) cli.terminal.writeStdout(toLogSafeJson({ releases }, 2));
-  else if (releases.length > 0)
-    cli.terminal.writeStdout(formatReleaseHistory(releases, cli.terminal.getWidth('stdout')));
+  else if (releases.length > 0) printReleaseTable(cli, releases);
   if (releases.length === 0)
     cli.terminal.writeMessage(`No release is recorded. ${toPlainText(describeSearchScope(searchScope))}`);
   return EXIT_CODES.ok;

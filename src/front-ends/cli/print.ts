@@ -92,11 +92,11 @@ export const saveFullReport = async (
 ): Promise<void> => {
   const { context, log } = cli.run;
   const file = createJobSummaryWriter({ context: { ...context, summaryPath: null }, warn: log.warning });
+  const reword = (text: string): string => rewordMessageForCli(text, cli.programName);
+  // The event log becomes a code block, which is not reworded with the rest.
+  const journal = reporting.journal.entries().map((entry) => ({ ...entry, text: reword(entry.text) }));
   await file.write(
-    renderJobSummary(runResult.outcome, {
-      ...buildCliReportOptions(runResult, reporting),
-      journal: reporting.journal.entries(),
-    }),
+    reword(renderJobSummary(runResult.outcome, { ...buildCliReportOptions(runResult, reporting), journal })),
   );
   if (file.path() !== null) cli.terminal.writeStderr(`\nFull report: ${file.path()}`, 'dim');
 };

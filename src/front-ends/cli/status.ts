@@ -77,7 +77,7 @@ const createStatusPrinter = (
       const views =
         entries.length === 0
           ? [describeNoRollout(result.outcome)]
-          : entries.map((entry) => renderStatusEntry(entry, now, colorize));
+          : entries.map((entry) => rewordMessageForCli(renderStatusEntry(entry, now, colorize), cli.programName));
       drawLiveView(`\n${[...views, colorize('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
       return;
     }
