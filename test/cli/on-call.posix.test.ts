@@ -2,7 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { INPUTS } from '../../src/config/inputs/inputs.ts';
 import { SUBCOMMANDS } from '../../src/front-ends/cli/subcommands.ts';
-import { GOOD_RELEASE_ARGS, runOnLaptop, withLaptopAndCluster } from './laptop.ts';
+import { STABLE_IMAGE } from '../acceptance/harness/shop.ts';
+import { GOOD_RELEASE_ARGS, readStableImage, runOnLaptop, withLaptopAndCluster } from './laptop.ts';
 
 test(
   'history lists a release from a laptop, and says where it searched if there is none',
@@ -34,6 +35,21 @@ test(
 
     expect(status).toMatchObject({ code: 0, stdout: expect.stringContaining('status -A') });
     expect(abort).toMatchObject({ code: 2, stderr: expect.stringContaining('abort NAME -n') });
+  }),
+);
+
+test(
+  'rollback names --skip-analysis once before it shifts traffic, and that advice works',
+  withLaptopAndCluster({}, async (laptop, shop) => {
+    await laptop.run(['run', ...GOOD_RELEASE_ARGS, '--interval', '1s', '--yes']);
+    const slow = laptop.start(['rollback', 'checkout', '--drain', '1s']);
+    await slow.prints(/--skip-analysis[\s\S]*Holding for/);
+    slow.child.kill('SIGINT');
+    expect((await slow.done).stderr.match(/at least 5m.*--skip-analysis/g)).toHaveLength(1);
+
+    const fast = await laptop.run(['rollback', 'checkout', '--drain', '1s', '--skip-analysis']);
+    expect([fast.code, readStableImage(shop)]).toEqual([0, STABLE_IMAGE]);
+    expect(fast.stderr).not.toMatch(/at least .*--skip-analysis/);
   }),
 );
 

@@ -127,7 +127,10 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
     details: 'For a release that is already promoted. Use `abort` for an open rollout.',
     inputsInHelp: [...TARGET_INPUTS, 'helm', 'apply', 'skip-analysis', ...ANALYSIS_INPUTS],
     options: [new Option('-y, --yes', 'Has no effect, because `rollback` never asks.')],
-    examples: [['Undo the last release', 'checkout -n shop']],
+    examples: [
+      ['Undo the last release, with canary steps and analysis', 'checkout -n shop'],
+      ['In an incident, shift all traffic as soon as the pods are ready', 'checkout -n shop --skip-analysis'],
+    ],
   }),
   defineRolloutSubcommand({
     name: 'sweep',

@@ -4,7 +4,11 @@ import { confirm } from '@clack/prompts';
 import { formatWarningText } from '../../base/findings/finding.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
 import type { JobResult, RunOutcome } from '../../base/model/outcome.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
+import { formatDuration } from '../../base/util/format.ts';
+import { estimateMinRolloutDuration } from '../../core/rollout/plan.ts';
+import { isRollbackRelease } from '../../core/rollout/run.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
 import type { RunIds } from '../bootstrap/compose.ts';
 import { executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';
@@ -34,10 +38,24 @@ const withoutPlanWarningsInLog = (cli: CliContext, planOutcome: RunOutcome): Cli
   return { ...cli, run: { ...cli.run, log: { ...log, entry: logEntry } } };
 };
 
+/** `rollback` never asks, because a script in a pseudo-terminal would hang. The log prints this notice only once. */
+const announceRollbackSteps = ({ run }: CliContext, { plan, phase }: Rollout): void => {
+  const { command, 'skip-analysis': skipAnalysis = 'false' } = run.inputs.values;
+  if (command !== 'rollback' || skipAnalysis.toLowerCase() !== 'false') return;
+  if (phase !== 'preparing' || plan.controller !== undefined || !isRollbackRelease(plan.target)) return;
+  run.log.warning(
+    `This rollback goes through the canary steps, and takes at least ${formatDuration(estimateMinRolloutDuration(plan))}. In an incident, abort it and run it again with --skip-analysis`,
+  );
+};
+
 export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = generateRunIds()): Promise<number> => {
-  const { onRolloutUpdate, stop } = createLiveView(cli);
+  const liveView = createLiveView(cli);
+  const onRolloutUpdate = (rollout: Rollout): void => {
+    announceRollbackSteps(cli, rollout);
+    liveView.onRolloutUpdate(rollout);
+  };
   const { reporting, result, spec } = await executeActionOrCliCommand({ ...cli.run, onRolloutUpdate }, ids).finally(
-    stop,
+    liveView.stop,
   );
   cli.terminal.showProgress('Sending the reports');
   const hasRun = reporting.journal.entries().length > 0;
