@@ -99,7 +99,7 @@ export const openInitRepository = (
       const cli = { ...context, run, options: { ...DEFAULT_OPTIONS, ...options }, interrupt: ignore };
       const withDefaults = await withRepositoryDefaults(cli);
       if (!withDefaults.ok) throw new Error(withDefaults.problem);
-      const code = await subcommand({ ...cli, run: withDefaults.value });
+      const code = await subcommand({ ...cli, run: withDefaults.value, listOtherApps: async () => [] });
       return { code, output: lines.join('\n') };
     };
   const read = (path: string): string => readFileSync(join(workspace, '.github', path), 'utf8');

@@ -53,6 +53,37 @@ test(
   }),
 );
 
+test(
+  'with two apps, a bare status and history cover both, and a bare abort only names the second',
+  withLaptopAndCluster({}, async (laptop) => {
+    const steps = [{ namespace: 'carts' }, { namespace: 'shop', config: 'checkout.yml' }].map((inputs) => ({
+      uses: 'acme/canary-rollout@v1',
+      with: inputs,
+    }));
+    await laptop.run(['run', ...GOOD_RELEASE_ARGS, '--interval=1s', '--until=50', '--yes']);
+    laptop.write('.github/workflows/release.yml', JSON.stringify({ jobs: { release: { steps } } }));
+    laptop.write('.github/canary.yml', 'deployment: cart');
+    laptop.write('checkout.yml', 'deployment: checkout');
+    const readJson = async (args: readonly string[], env = {}) =>
+      JSON.parse((await laptop.run([...args, '-o', 'json'], env)).stdout);
+
+    expect(await laptop.run(['abort'])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('abort checkout -n shop'),
+    });
+    expect((await readJson(['status'])).rollouts).toMatchObject([{ deployment: 'checkout', phase: 'paused' }]);
+    expect((await readJson(['status', '-n', 'carts'])).rollouts).toEqual([]);
+    expect((await readJson(['status'], { CI: 'true' })).rollouts).toEqual([]);
+
+    await laptop.run(['abort', 'checkout', '-n', 'shop']);
+    expect((await readJson(['history'])).releases).toMatchObject([{ deployment: 'checkout', status: 'aborted' }]);
+    expect(await laptop.run(['status', '-n', 'shop'])).toMatchObject({
+      stdout: expect.stringContaining('cart, checkout'),
+      stderr: expect.not.stringContaining('Warning'),
+    });
+  }),
+);
+
 test('run --help fits on two screens of 80x24, and --help-all has every input', () =>
   runOnLaptop({}, async (laptop) => {
     const short = await laptop.run(['run', '--help']);

@@ -1,6 +1,7 @@
 // The `history` subcommand lists the last releases, newest first.
 
-import type { ListedRelease } from '../../adapters/history/history-store.ts';
+import { type ListedRelease, MAX_HISTORY_LENGTH } from '../../adapters/history/history-store.ts';
+import type { SearchScope } from '../../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../../base/model/outcome.ts';
 import { toLogSafeJson } from '../../base/util/workflow-commands.ts';
 import { toSafeLinkUrl, toSafeSingleLine } from '../../report/escape.ts';
@@ -9,6 +10,7 @@ import { describeSearchScope } from '../../report/searched.ts';
 import { formatTextTable } from '../../report/text-layout.ts';
 import { readReleaseHistory } from '../bootstrap/read-history.ts';
 import { EXIT_CODES } from './exit-codes.ts';
+import { mergeSearchScopes, warnOfUnreadableApp } from './other-apps.ts';
 import { isJsonOutput, printOutcome } from './print.ts';
 import type { CliContext } from './subcommand.ts';
 import { rewordMessageForCli } from './wording.ts';
@@ -46,7 +48,17 @@ export const runHistorySubcommand = async (cli: CliContext): Promise<number> => 
     printOutcome(cli, { outcome: history.problem, failedPods: [] });
     return EXIT_CODES.rejected;
   }
-  const { releases, searchScope } = history.value;
+  const releases = [...history.value.releases];
+  const otherScopes: SearchScope[] = [];
+  for (const app of await cli.listOtherApps()) {
+    const other = await readReleaseHistory(app);
+    if (other.ok) {
+      releases.push(...other.value.releases);
+      otherScopes.push(other.value.searchScope);
+    } else warnOfUnreadableApp(app, other.problem);
+  }
+  releases.sort((a, b) => b.finishedAt.localeCompare(a.finishedAt)).splice(MAX_HISTORY_LENGTH);
+  const searchScope = mergeSearchScopes(history.value.searchScope, otherScopes);
   if (isJsonOutput(cli)) cli.terminal.writeStdout(toLogSafeJson({ releases }, 2));
   else if (releases.length > 0) printReleaseTable(cli, releases);
   if (releases.length === 0)

@@ -13,6 +13,7 @@ import { asString } from '../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { DEFAULT_CONFIG_PATHS } from '../../config/text/path.ts';
 import type { Invocation } from '../bootstrap/invocation.ts';
+import { withInputValues } from './invocation.ts';
 import type { CliContext } from './subcommand.ts';
 import {
   describeStepTargets,
@@ -57,19 +58,20 @@ export const listMatchingSteps = (workspace: string, values: InputValues): reado
   );
 };
 
-/** Warns if a command would miss the Deployments of a workflow, because of a typo or of a second app. */
-const warnOfOtherApps = ({ run, workspace }: CommandContext, matching: readonly ReleaseStep[]): void => {
-  const { values } = run.inputs;
+/** Lists the steps that release none of the command's Deployments. */
+const listStepsOfOtherApps = (workspace: string, values: InputValues): readonly ReleaseStep[] => {
   const names = listConfiguredDeployments(workspace, values);
-  const others = listReleaseSteps(workspace).filter(
+  if (names.length === 0 || 'config' in values) return [];
+  return listReleaseSteps(workspace).filter(
     ({ deployments }) => deployments.length > 0 && !deployments.some((name) => names.includes(name)),
   );
-  if (names.length === 0 || others.length === 0 || 'config' in values) return;
-  if ('deployment' in values) {
-    if (matching.length === 0 && !('namespace' in values))
-      run.log.warning(`No workflow here releases ${names.join(', ')}. They release ${describeStepTargets(others)}`);
-  } else if (['status', 'history', 'abort', 'pause'].includes(values['command'] ?? ''))
-    run.log.warning(`This covers only ${names.join(', ')}. For ${describeStepTargets(others)}, add its name`);
+};
+
+const warnOfUnknownDeployment = ({ run, workspace }: CommandContext): void => {
+  const { values } = run.inputs;
+  const others = listStepsOfOtherApps(workspace, values);
+  if (others.length > 0 && 'deployment' in values && !('namespace' in values))
+    run.log.warning(`No workflow here releases ${values['deployment']}. They release ${describeStepTargets(others)}`);
 };
 
 const findSharedInput = (steps: readonly ReleaseStep[], name: string): string | undefined => {
@@ -223,10 +225,31 @@ export const withRepositoryDefaults = async (cli: CommandContext): Promise<Resul
   const steps = listMatchingSteps(workspace, values);
   if (command === 'rbac') run = (await import('./workflow-release.ts')).withWorkflowWatchdog(run, steps);
   if (FILE_INPUTS.includes(versionInput ?? '') || values['namespace'] === '*') return ok(run);
-  warnOfOtherApps(cli, steps);
-  if (steps.length === 0) return ok(run);
+  if (steps.length === 0) {
+    warnOfUnknownDeployment(cli);
+    return ok(run);
+  }
   const targetRun = await withTargetDefaults({ ...cli, run }, steps);
   if (versionInput !== undefined || !['plan', 'run', 'rbac'].includes(command)) return ok(targetRun);
   const { withUntaggedWorkflowRelease } = await import('./workflow-release.ts');
   return withUntaggedWorkflowRelease({ ...cli, run: targetRun }, steps);
+};
+
+/** Returns a `status` invocation for each app of the repository that a command without a target would miss. */
+export const listOtherApps = async (cli: CommandContext): Promise<readonly Invocation[]> => {
+  const { run, workspace } = cli;
+  const { values } = run.inputs;
+  const hasTarget =
+    ['deployment', 'page', ...FILE_INPUTS].some((name) => name in values) || values['namespace'] === '*';
+  const isCovered = ['status', 'history', 'abort', 'pause'].includes(values['command'] ?? '');
+  if (hasTarget || !isCovered || findCiVariable(run.env) !== undefined) return [];
+  const apps: Invocation[] = [];
+  for (const deployment of new Set(
+    listStepsOfOtherApps(workspace, values).map(({ deployments }) => deployments.join()),
+  )) {
+    const app = withInputValues(run, { command: 'status', deployment });
+    const steps = listMatchingSteps(workspace, app.inputs.values);
+    if (steps.length > 0) apps.push(await withTargetDefaults({ ...cli, run: app }, steps));
+  }
+  return apps;
 };

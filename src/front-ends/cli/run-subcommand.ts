@@ -7,7 +7,7 @@ import { EXIT_CODES } from './exit-codes.ts';
 import { type ParsedOptions, readInputsFromFlags } from './flags.ts';
 import { listenForInterrupts } from './interrupt.ts';
 import { createCliInvocation, findWorkspaceRoot } from './invocation.ts';
-import { withRepositoryDefaults } from './repository-defaults.ts';
+import { listOtherApps, withRepositoryDefaults } from './repository-defaults.ts';
 import type { Subcommand } from './subcommand.ts';
 import { createTerminal, type Terminal } from './terminal.ts';
 
@@ -43,7 +43,8 @@ const readInputsAndRun = async (
   const cli = { programName, run, workspace, options: parsedOptions, terminal, interrupt };
   terminal.showProgress(subcommand.activity);
   const runWithDefaults = await withRepositoryDefaults(cli);
-  if (runWithDefaults.ok) return subcommand.run({ ...cli, run: runWithDefaults.value });
+  if (runWithDefaults.ok)
+    return subcommand.run({ ...cli, run: runWithDefaults.value, listOtherApps: () => listOtherApps(cli) });
   terminal.writeMessage(`Error: ${runWithDefaults.problem}`, 'red');
   return EXIT_CODES.rejected;
 };

@@ -15,6 +15,7 @@ import { executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.
 import { EXIT_CODES } from './exit-codes.ts';
 import { withInputValues } from './invocation.ts';
 import { createLiveView } from './live.ts';
+import { warnOfOtherOpenRollouts } from './other-apps.ts';
 import { getCliExitCode } from './outcome-exit-code.ts';
 import { formatTerminalReport, isJsonOutput, printOutcome, saveFullReport } from './print.ts';
 import type { CliContext } from './subcommand.ts';
@@ -70,6 +71,7 @@ export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = genera
   await reporting.timeouts.withShortTimeouts(() =>
     reporting.reporterGroup.conclude(result.outcome, reporting.journal.entries(), result.failedPods),
   );
+  await warnOfOtherOpenRollouts(cli);
   // For the `abort` subcommand, an aborted rollout is a success.
   return getCliExitCode(result.outcome, spec?.command !== 'abort' && (spec?.failOnRollback ?? true));
 };

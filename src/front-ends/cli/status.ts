@@ -10,9 +10,10 @@ import { formatClockTime } from '../../report/numbers.ts';
 import { getOutcomeReason } from '../../report/result.ts';
 import { describeSearchScope } from '../../report/searched.ts';
 import { wrapText } from '../../report/text-layout.ts';
-import { type ExecutionResult, executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';
+import { type ExecutionResult, generateRunIds } from '../bootstrap/execute.ts';
 import { EXIT_CODES } from './exit-codes.ts';
 import { captureKeyboardInput } from './live.ts';
+import { readStatusOfAllApps } from './other-apps.ts';
 import { getCliExitCode } from './outcome-exit-code.ts';
 import { buildResultJson, isJsonOutput, printOutcome } from './print.ts';
 import type { CliContext } from './subcommand.ts';
@@ -120,11 +121,12 @@ const watchRollouts = async (
 
 export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
   const ids = generateRunIds();
-  const firstResult = await executeActionOrCliCommand(cli.run, ids);
+  const otherApps = await cli.listOtherApps();
+  const poll = () => readStatusOfAllApps(cli.run, otherApps, ids);
+  const firstResult = await poll();
   cli.terminal.showProgress(null);
   const entries = getListedRollouts(firstResult);
-  if (entries !== null && cli.options['watch'] === true)
-    return watchRollouts(cli, firstResult, () => executeActionOrCliCommand(cli.run, ids));
+  if (entries !== null && cli.options['watch'] === true) return watchRollouts(cli, firstResult, poll);
   const [firstEntry, ...others] = entries ?? [];
   // Several rollouts are printed as the report's table, in which they are easier to compare.
   if (firstEntry === undefined || others.length > 0 || isJsonOutput(cli))
@@ -134,7 +136,8 @@ export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
       cli,
       renderStatusEntry(firstEntry, systemClock.now(), (_, text) => text),
     );
-  if (firstEntry !== undefined && !isJsonOutput(cli) && cli.run.inputs.values['namespace'] === '*') {
+  const coversSeveralApps = otherApps.length > 0 || cli.run.inputs.values['namespace'] === '*';
+  if (firstEntry !== undefined && !isJsonOutput(cli) && coversSeveralApps) {
     const target = others.length === 0 ? `${firstEntry.deployment} -n ${firstEntry.namespace}` : 'NAME -n NAMESPACE';
     cli.terminal.writeMessage(`\nTo stop a rollout: ${cli.programName} abort ${target}`, 'dim');
   }

@@ -8,6 +8,8 @@ export interface CliContext {
   readonly programName: string;
   /** The inputs from flags, files and the environment, and a cluster connection that applies kubectl's flags. */
   readonly run: Invocation;
+  /** Lists the repository's other apps, if the command names no Deployment. */
+  readonly listOtherApps: () => Promise<readonly Invocation[]>;
   /**
    * The nearest directory, at or above the current one, that has a config file or `.git`. Falls back to the current
    * directory.

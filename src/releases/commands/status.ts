@@ -8,6 +8,9 @@ import { type ControlInput, rejectCommandForApiError } from './control.ts';
 
 const STATE_LOAD_TIMEOUT_MS = 30_000;
 
+export const describeOpenRolloutCount = (count: number): string =>
+  count > 1 ? `${count} rollouts are in progress` : `${count || 'No'} rollout is in progress`;
+
 /**
  * Implements `command: status`, which lists each open rollout's saved state and the run that controls it. It writes
  * nothing.
@@ -18,8 +21,7 @@ export const runStatusCommand = async (input: ControlInput): Promise<JobResult> 
   const entries = await Promise.all(targets.value.map((target) => loadRolloutEntry(input, target)));
   const openEntries = entries.filter((entry) => entry !== null);
   const rollouts = openEntries.flatMap(listMemberEntries);
-  const countText = openEntries.length === 1 ? '1 rollout is' : `${openEntries.length} rollouts are`;
-  const text = openEntries.length === 0 ? 'No rollout is in progress' : `${countText} in progress`;
+  const text = describeOpenRolloutCount(openEntries.length);
   return toJobResult({ kind: 'accepted', reason: { code: 'listed', text, metric: null }, rollouts, failed: false });
 };
 

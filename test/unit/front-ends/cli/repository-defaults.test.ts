@@ -118,7 +118,7 @@ describe('the namespace from the workflow', () => {
   });
 
   test.each([
-    [{}, ['cart in carts']],
+    [{}, []],
     [{ deployment: 'wep' }, ['web in shop']],
     [{ deployment: 'cart' }, []],
   ])('with two apps, `status` with %j warns about %j', async (flags, targets) => {
