@@ -11,7 +11,7 @@ import { type FlagInputs, type ParsedOptions, readInputsFromFlags } from '../../
 import { createCliInvocation } from '../../../../src/front-ends/cli/invocation.ts';
 import { buildCommandLineParser } from '../../../../src/front-ends/cli/program.ts';
 import { SUBCOMMANDS } from '../../../../src/front-ends/cli/subcommands.ts';
-import type { Terminal } from '../../../../src/front-ends/cli/terminal.ts';
+import { createTerminal } from '../../../../src/front-ends/cli/terminal.ts';
 
 const parseCommandLine = async (args: readonly string[]): Promise<ParsedOptions> => {
   let parsedOptions: ParsedOptions = {};
@@ -114,7 +114,7 @@ test('the kubeconfig for Helm and kubectl has the selected context and the --as 
     '--as-uid',
     '7',
   ]);
-  const [terminal, cancelSignal] = [{ isInteractive: false } as Terminal, new AbortController().signal];
+  const [terminal, cancelSignal] = [createTerminal({}), new AbortController().signal];
   const parts = {
     programName: '',
     command: 'plan',
