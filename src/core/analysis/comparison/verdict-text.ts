@@ -135,6 +135,12 @@ const describeBrokenSlo = (metric: ScoredMetric, start: EvidenceStart | null, co
   return `. The rate also exceeds the ceiling of ${formatCeiling(metric)}`;
 };
 
+/** Returns a sentence to append that explains a low score beside a high error rate. */
+const describeFailureBursts = ({ spec, calibration, strongestStream }: ScoredMetric): string =>
+  spec.kind === 'counted' && withLearnedDispersion(calibration, strongestStream).dispersion >= 2
+    ? '. Failures can come in bursts, which count for less'
+    : '';
+
 const isDryRunMetric = ({ spec }: ScoredMetric, { analysis }: AnalysisContext): boolean =>
   spec.dryRun || analysis.mode === 'dry-run';
 
@@ -227,7 +233,7 @@ export const buildHeldVerdict = (
   // Possible hangs hold the weight on their own evidence, while the combined score is still low.
   if (metric.strongestSignal !== null && evidenceScore < context.analysis.holdOdds)
     return { kind: 'held', evidenceScore, explanation: `${metric.strongestSignal.explanation}. ${holdReason}` };
-  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}. ${holdReason}`;
+  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}${describeFailureBursts(metric)}. ${holdReason}`;
   return { kind: 'held', evidenceScore, explanation };
 };
 

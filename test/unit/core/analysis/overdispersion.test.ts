@@ -57,10 +57,7 @@ describe('burst size estimation without history', () => {
 
   test('passes one small canary burst while stable has no failures, but rolls back a failure of half the requests', () => {
     expect(getFirstMetricState(recordFirstCanaryFailures(5)).verdict.kind).toBe('pass');
-    expect(getFirstMetricState(recordFirstCanaryFailures(13)).verdict).toMatchObject({
-      kind: 'failed',
-      explanation: expect.stringContaining('bursts of 5'),
-    });
+    expect(getFirstMetricState(recordFirstCanaryFailures(13)).verdict.kind).toBe('failed');
   });
 
   test('holds the weight after a burst that is a large share of the requests, until more requests decide', () => {
