@@ -6,7 +6,7 @@ import type { RolloutEntry, RunOutcome } from '../base/model/outcome.ts';
 import type { Rollout, Wait } from '../base/model/rollout.ts';
 import { formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { formatAllTrafficPhrase } from '../core/rollout/status.ts';
+import { findWaitDeadline, formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { describeControllerStatus } from './controllers/describe.ts';
 import { buildWarningsSection } from './details.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
@@ -28,6 +28,7 @@ import { formatIsoTimestamp, formatUtcTimeToMinute } from './numbers.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
 import {
   findMostUrgentWait,
+  formatMetricName,
   formatPausedBy,
   formatSubjectName,
   getApprovalDeadline,
@@ -73,7 +74,7 @@ export interface ResultRollout {
 export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): readonly ResultRollout[] =>
   entries.map(({ namespace, deployment, rollout, lock, runUrl, note, failed, isTakenOver }) => {
     const newVersionShare = rollout === null ? null : getNewVersionShare(rollout);
-    const deadline = rollout === null ? null : findWaitDeadline(rollout);
+    const deadline = rollout === null ? null : findPauseOrApprovalExpiry(rollout);
     const cluster = rollout?.plan.run.cluster;
     return {
       namespace,
@@ -97,7 +98,7 @@ export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): reado
   });
 
 /** Returns when a pause or a wait for approval expires, or null if the rollout is not waiting for a person. */
-const findWaitDeadline = (rollout: Rollout): Ms | null => {
+const findPauseOrApprovalExpiry = (rollout: Rollout): Ms | null => {
   if (rollout.plan.controller !== undefined) return null;
   const wait = findMostUrgentWait(rollout.control.waits);
   if (rollout.phase === 'left' && rollout.control.paused !== null)
@@ -295,7 +296,7 @@ const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
       return inlineText`waiting for approval${approversText}${formatDeadlineSuffix(rollout, now)}`;
     }
     case 'no-data':
-      return inlineText`held: no data for ${inlineCode(wait.metric)}`;
+      return inlineText`held: no data for ${formatMetricName(rollout.plan, wait.metric)}`;
     case 'evidence':
       return inlineText`held: ${inlineMessage(wait.why)}`;
     case undefined:
@@ -318,7 +319,8 @@ const formatPauseSuffix = (rollout: Rollout, now: Ms): InlineText =>
     : inlineText` ${formatPausedBy(rollout.control.paused.by)}${formatDeadlineSuffix(rollout, now)}`;
 
 const formatDeadlineSuffix = (rollout: Rollout, now: Ms): string => {
-  const deadline = findWaitDeadline(rollout);
+  const earliest = rollout.phase === 'progressing' ? findWaitDeadline(rollout, now) : null;
+  const deadline = earliest?.code === 'timeout' ? earliest.at : findPauseOrApprovalExpiry(rollout);
   return deadline === null ? '' : `, until ${formatUtcTimeToMinute(deadline, now)}`;
 };
 

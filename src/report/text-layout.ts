@@ -77,11 +77,16 @@ const fitColumns = (header: Cells, rows: readonly Cells[], tableWidth: number): 
 };
 
 /**
- * Aligns a table within `width`, and within 100 columns. Long cells wrap. A column that still does not fit is printed
+ * Aligns a table within `width`, and within `maxWidth`. Long cells wrap. A column that still does not fit is printed
  * below each row as `Title: value`, and so is a cell beyond the header, without a title.
  */
-export const formatTextTable = ([header = [], ...rows]: readonly Cells[], width: number, indent = ''): string => {
-  const tableWidth = Math.min(width, MAX_TABLE_WIDTH) - indent.length;
+export const formatTextTable = (
+  [header = [], ...rows]: readonly Cells[],
+  width: number,
+  indent = '',
+  maxWidth = MAX_TABLE_WIDTH,
+): string => {
+  const tableWidth = Math.min(width, maxWidth) - indent.length;
   const columns = fitColumns(header, rows, tableWidth);
   const lines: string[] = [];
   for (const row of [header, ...rows]) {

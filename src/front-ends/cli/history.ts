@@ -39,7 +39,9 @@ const printReleaseTable = ({ terminal, programName }: CliContext, releases: read
   const rows = releases.map((release) =>
     listReleaseCells({ ...release, reason: rewordMessageForCli(release.reason, programName) }),
   );
-  terminal.writeStdout(formatTextTable([HEADER, ...rows], terminal.getWidth('stdout')));
+  const width = terminal.getWidth('stdout');
+  // Scripts read the columns of a release from one line, so a pipe has no limit.
+  terminal.writeStdout(formatTextTable([HEADER, ...rows], width, '', Number.isFinite(width) ? undefined : width));
 };
 
 export const runHistorySubcommand = async (cli: CliContext): Promise<number> => {
