@@ -514,10 +514,10 @@ const renderMigrationSummary = (result) => {
 /** Renders the migration report as Markdown without tables, whose rows would be too wide for a console. */
 const renderMigrationLog = (result) => renderMigrationReportBlocks(result, true).slice(1).join('\n\n');
 
-// EXTERNAL MODULE: ./lib/report/comment.js + 9 modules
-var comment = __webpack_require__(69474);
-// EXTERNAL MODULE: ./lib/report/plain-text.js
-var plain_text = __webpack_require__(11984);
+// EXTERNAL MODULE: ./lib/report/comment.js + 10 modules
+var comment = __webpack_require__(50142);
+// EXTERNAL MODULE: ./lib/report/plain-text.js + 1 modules
+var plain_text = __webpack_require__(49417);
 // EXTERNAL MODULE: ./lib/report/result.js
 var result = __webpack_require__(7393);
 // EXTERNAL MODULE: external "node:path"
