@@ -1,21 +1,19 @@
-// Tests the status page that the bundle writes, in a real browser. With `--picture`, it also replaces
-// docs/images/page.png.
+// Tests the status page that the bundle writes, in a real browser.
 //
-//    npx node test/page/run.ts [-- --picture]
+//    npx node test/page/run.ts
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { isDeepStrictEqual } from 'node:util';
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';
 import { renderStatusPage } from '../../src/report/page/render.ts';
-import { DESKTOP, findBrowser, PHONE, saveScreenshot, withBrowserPage } from '../e2e/harness/browser.ts';
+import { DESKTOP, findBrowser, PHONE, withBrowserPage } from '../e2e/harness/browser.ts';
 import { createResultRecorder } from '../e2e/harness/claims.ts';
 import { writeExampleStatusPage } from './releases.ts';
 
-const { values } = parseArgs({ options: { picture: { type: 'boolean', default: false } } });
 const recorder = createResultRecorder(console.log);
 
 const expectDeepEqual = (view: string, description: string, actual: unknown, expected: unknown): void =>
@@ -31,8 +29,8 @@ const expectNoHorizontalScroll = async (view: string, page: Page): Promise<void>
     page.viewportSize()?.width,
   );
 
-/** Opens the status page, checks its content, layout and accessibility, and returns a screenshot. */
-const checkAndScreenshotPage = async (view: string, page: Page, url: string): Promise<Buffer> => {
+/** Opens the status page, and checks its content, layout and accessibility. */
+const checkPage = async (view: string, page: Page, url: string): Promise<void> => {
   const unexpectedEvents: string[] = [];
   page
     .on('console', (message) => unexpectedEvents.push(message.text()))
@@ -51,7 +49,6 @@ const checkAndScreenshotPage = async (view: string, page: Page, url: string): Pr
     `${axe.source};axe.run().then(({ violations }) => violations.map(({ id }) => id))`,
   );
   expectDeepEqual(view, 'axe finds no accessibility violations', violations, []);
-  return page.screenshot({ fullPage: true });
 };
 
 const checkPhoneInteractions = async (page: Page): Promise<void> => {
@@ -119,30 +116,20 @@ const checkHostileTextIsEscaped = async (page: Page): Promise<void> => {
   await expectNoHorizontalScroll('untrusted text', page);
 };
 
-const saveSideBySideScreenshot = (desktop: Buffer, phone: Buffer): Promise<void> => {
-  const [wide, narrow] = [desktop, phone].map((png) => `data:image/png;base64,${png.toString('base64')}`);
-  const html = `<!doctype html><body style="margin:0;display:flex;background:#f6f8fa"><img src="${wide}"><div style="width:360px;margin:20px 0;border-radius:16px;background:url(${narrow})"></div>`;
-  return saveScreenshot({ html }, join(import.meta.dirname, '../../docs/images/page.png'), {
-    viewport: { width: 1480, height: 600 },
-  });
-};
-
 findBrowser();
 const workspace = mkdtempSync(join(tmpdir(), 'canary-rollout-page-'));
 try {
   const url = pathToFileURL(await writeExampleStatusPage(workspace)).href;
-  const desktop = await withBrowserPage(DESKTOP, (page) => checkAndScreenshotPage('desktop', page, url));
-  const phone = await withBrowserPage({ ...PHONE, colorScheme: 'dark' }, async (page) => {
-    const picture = await checkAndScreenshotPage('phone', page, url);
+  await withBrowserPage(DESKTOP, (page) => checkPage('desktop', page, url));
+  await withBrowserPage({ ...PHONE, colorScheme: 'dark' }, async (page) => {
+    await checkPage('phone', page, url);
     await checkPhoneInteractions(page);
-    return picture;
   });
   await withBrowserPage({ ...PHONE, viewport: { width: 320, height: 568 } }, checkHostileTextIsEscaped);
   await withBrowserPage({ ...PHONE, javaScriptEnabled: false }, async (page) => {
     await page.goto(url);
     expectDeepEqual('without JavaScript', 'all entries are shown', await countVisibleEntries(page), 10);
   });
-  if (values.picture) await saveSideBySideScreenshot(desktop, phone);
 } finally {
   rmSync(workspace, { recursive: true, force: true });
 }

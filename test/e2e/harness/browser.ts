@@ -56,14 +56,3 @@ export const withBrowserPage = async <Value>(
     await browser.close();
   }
 };
-
-/** Saves a full-page screenshot as a PNG file. */
-export const saveScreenshot = (
-  source: { readonly html: string } | { readonly url: string },
-  path: string,
-  device: BrowserContextOptions = DESKTOP,
-): Promise<void> =>
-  withBrowserPage(device, async (page) => {
-    await ('html' in source ? page.setContent(source.html) : page.goto(source.url, { waitUntil: 'networkidle' }));
-    await page.screenshot({ path, fullPage: true });
-  });

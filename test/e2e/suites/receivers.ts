@@ -20,7 +20,6 @@ import {
   type EvaluatedDashboard,
   evaluateDashboard,
 } from '../receivers/dashboard.ts';
-import { SCREENSHOT_FOLDER, saveTraceScreenshot } from '../receivers/pictures.ts';
 import {
   fetchCollectorMetricLines,
   fetchJaegerSpans,
@@ -202,7 +201,6 @@ const runNotificationsCase = async (context: SuiteContext): Promise<void> => {
   );
   for (const name of ['http.json', 'traefik.json']) expectDashboardData(context, await loadDashboard(name), goodRun);
   expectRunStatus(context, await job({ command: 'status', page: 'site' }, BAD_WORKFLOW), 'accepted', 'listed', 0);
-  if (SCREENSHOT_FOLDER !== null) await saveTraceScreenshot(SCREENSHOT_FOLDER, GOOD_WORKFLOW.trace);
   await stop();
 };
 
