@@ -1,7 +1,6 @@
 import { downgradeAllowedErrors, isListedInAllowInput } from '../base/findings/allow.ts';
 import { collectFindings, type Finding, hasErrors, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../base/findings/metric-allowances.ts';
-import { hasNoUsersWarning } from '../base/findings/rollback-risk.ts';
 import type { ObjectCache } from '../base/kube/objects.ts';
 import { listPodProbes, type PodProbe } from '../base/kube/pod-probes.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
@@ -194,7 +193,7 @@ const validateMetricsOnce = async (
     ...calibration,
     metrics: result.metrics.map((metric) => calibration.metrics.find(({ name }) => name === metric.name) ?? metric),
     directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
-    findings: hasNoUsersWarning(findings) ? findings.filter(({ rule }) => rule !== 'metrics-no-history') : findings,
+    findings,
   };
 };
 

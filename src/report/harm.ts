@@ -159,12 +159,7 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
   if (rollout.traffic.firstTrafficAt === null) return null;
   const harm = countCanaryRequestsAndFailures(rollout);
   if (harm === null) return inlineText`The number of failed user requests is unknown, because no metric counts them.`;
-  // Missing series leave it open whether users came.
-  if (
-    rollout.reason?.isServiceIdle &&
-    rollout.analysis.metrics.every(({ noDataSince }) => noDataSince === null) &&
-    harm.requests === 0
-  )
+  if (rollout.reason?.isServiceIdle && harm.requests === 0)
     return inlineText`No user request to the canary was counted.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
   const sent = harm.isLowerBound ? `at least ${requests}` : requests;

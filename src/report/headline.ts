@@ -45,6 +45,7 @@ import {
   getLatestStepRecord,
   getNewVersionWeight,
   getPauseDeadline,
+  getRollingBackIcon,
   getRolloutElapsedMs,
   isMetricUnanalysed,
   isTrafficConfirmedOnStable,
@@ -267,8 +268,6 @@ const formatAbortCause = (rollout: Rollout, now: Ms): InlineText => {
   return inlineText`, ${toHeadlineClause(text.replace('Aborted ', ''), now)}`;
 };
 
-const getRollingBackIcon = (rollout: Rollout): string => (wasRolloutAborted(rollout) ? '🟠' : '🔴');
-
 const describeTrafficDuringRollback = (rollout: Rollout, from: InlineText): InlineText => {
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText` · ${outage}`;
@@ -475,7 +474,7 @@ const describeFailedMetric = (
   cause?: PresetFailureCause,
 ): InlineText => {
   const kind = plan.metrics.find((spec) => spec.name === name)?.kind;
-  const hasCrashed = pods !== undefined && pods.canary.restarts > 0;
+  const hasCrashed = pods !== undefined && pods.canary.restarts >= Math.max(1, pods.canary.readinessFailures);
   if (kind === undefined && name === PODS_METRIC_NAME)
     return hasCrashed ? inlineText`its pods keep crashing` : inlineText`its pods keep failing their probes`;
   if (kind === undefined && name === LOGS_METRIC_NAME) return inlineText`it logs more errors than stable`;
@@ -487,5 +486,5 @@ const describeFailedMetric = (
   const source = isOnlyPresetMetricOfKind(plan.metrics, name)
     ? ''
     : inlineText` (${inlineCode(getMetricEntryName(name))})`;
-  return inlineText`${symptom}${source}${hasCrashed && pods.stable.restarts === 0 ? ', and the canary crashed' : ''}`;
+  return inlineText`${symptom}${source}${hasCrashed && pods.stable.restarts === 0 ? ', and a canary pod restarted' : ''}`;
 };

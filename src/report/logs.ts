@@ -11,13 +11,11 @@ export const describePlannedLogsCheck = ({ analysis: { logs } }: Plan): InlineTe
   return inlineText`Errors in the canary's log are compared with stable's${logs.dryRun ? ', and only reported' : ''} (${inlineCode(`preset: ${LOGS_PRESET}`)}).`;
 };
 
-/** Gives both versions' error rates over the whole rollout, or the reason why no step was analysed. */
+/** Gives both versions' error rates over the whole rollout, if any step was analysed. */
 export const describeLogsResult = ({ analysis: { logs }, record }: Rollout): readonly InlineText[] => {
   const results = record.steps.flatMap(({ metrics }) => metrics).filter(({ name }) => name === LOGS_METRIC_NAME);
-  const lastResult = results.findLast(({ canary }) => canary !== null) ?? results.at(-1);
-  if (lastResult === undefined) return [];
-  const name = boldText(inlineText`${LOGS_METRIC_NAME}`);
-  if (logs !== undefined && results.some(({ odds }) => odds !== null))
-    return [inlineText`${name}: ${inlineMessage(formatLogErrorRates(logs.totalCounts))}.`];
-  return [inlineText`${name} were not analysed: ${inlineMessage(lastResult.explanation)}.`];
+  if (logs === undefined || results.every(({ odds }) => odds === null)) return [];
+  return [
+    inlineText`${boldText(inlineText`${LOGS_METRIC_NAME}`)}: ${inlineMessage(formatLogErrorRates(logs.totalCounts))}.`,
+  ];
 };

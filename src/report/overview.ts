@@ -35,6 +35,7 @@ import {
   getLastKnownWeight,
   getNewVersionShare,
   getPauseDeadline,
+  getRollingBackIcon,
   wasRolloutAborted,
 } from './subject.ts';
 import { formatOldAndNewVersion } from './versions.ts';
@@ -243,9 +244,9 @@ const getRolloutStatusIcon = (entry: RolloutEntry): string => {
     case 'rolled-back':
       return wasRolloutAborted(rollout) ? '⏹️' : '🔴';
     case 'rolling-back':
-      return '🔴';
+      return getRollingBackIcon(rollout);
     case 'promoting':
-      return rollout.promotion.isUndoing ? '🔴' : '🟡';
+      return rollout.promotion.isUndoing ? getRollingBackIcon(rollout) : '🟡';
     case 'halted':
       return '⛔';
     case 'left':

@@ -37,15 +37,19 @@ const parseMarkdownTableRow = (row: string): readonly string[] =>
 
 const isSeparatorRow = (row: string): boolean => /^\|[\s|:-]+\|$/.test(row) && row.includes('-');
 
-/** Converts a report line by line. Tables and ordinary text are fitted into `width`, and code blocks are not. */
-export const markdownToPlainText = (markdown: string, width = Number.POSITIVE_INFINITY): string => {
+/**
+ * Converts a report line by line. Tables and ordinary text are fitted into `terminalWidth`, and code blocks are not. The
+ * job log gives no width, because the runner would not mask a secret that is split over two lines.
+ */
+export const markdownToPlainText = (markdown: string, terminalWidth?: number): string => {
+  const width = terminalWidth ?? Number.POSITIVE_INFINITY;
   const lines: string[] = [];
   const addFittedText = (text: string): void => void lines.push(text.replaceAll(NO_BREAK_SPACE, ' '));
   let fence: string | null = null;
   let table: string[] = [];
   const flushTable = (): void => {
     const rows = table.filter((row) => !isSeparatorRow(row)).map(parseMarkdownTableRow);
-    if (rows.length > 0) addFittedText(formatTextTable(rows, width, '  '));
+    if (rows.length > 0) addFittedText(formatTextTable(rows, terminalWidth ?? null, '  '));
     table = [];
   };
   for (const line of markdown.split('\n')) {

@@ -15,7 +15,7 @@ import {
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
-import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
+import { formatCount, formatNumber, formatRate, formatRatio, quoteRouteLabel } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
 import {
   computeAddedLatency,
@@ -139,8 +139,11 @@ export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): Inl
     spec.kind === 'latency'
       ? describeSlowestRoutes(counts, getMsPerHistogramUnit(spec) ?? 0)
       : describeWorstRoutes(counts, countBadResponses, 0.5);
-  // The verdict already names the one route that fails.
-  if (reason.cause === 'per-route' && routes.length <= 1) return null;
+  // The verdict may name the route already, with its counts at that moment.
+  const isRouteInVerdict = listCountedRoutes(counts.canary).some((route) =>
+    reason.text.includes(` on ${quoteRouteLabel(route)}`),
+  );
+  if (isRouteInVerdict && reason.cause !== 'client-errors' && routes.length <= 1) return null;
   return routes.length === 0 ? inlineText`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
 };
 

@@ -93,8 +93,8 @@ export const buildRolloutSections = (
     buildConfigChangesSection(rollout)?.body ?? null,
     buildHelmOrApplyChangesSection(getLeadMember(rollout).plan.target.wholeRelease)?.body ?? null,
   ];
-  // The changes are the suspects of a failure, and what an approver agrees to.
-  const showsChanges = !isPromotedOrPassed(rollout.phase);
+  // The changes are the suspects of a failure, and the user's next decision after a pause or `until: verdict`.
+  const showsChanges = rollout.phase !== 'promoted';
   const podLogs = buildPodLogsSection(pods, showsPodLogs);
   return [
     buildGroupStatusSection(rollout),

@@ -1,6 +1,7 @@
 // Builds the always-visible lines of a rollout report.
 
 import { isSameImage } from '../base/kube/image-name.ts';
+import { listMembers } from '../base/model/group.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
@@ -22,7 +23,7 @@ import { describeLoadResults } from './load.ts';
 import { describeLogsResult } from './logs.ts';
 import { formatClockMinute, formatClockTime, formatUtcTimeToMinute, formatUtcTimeToSecond } from './numbers.ts';
 import { explainMetricFailure, renderRollbackSummary } from './rollback.ts';
-import { isMetricUnanalysed } from './subject.ts';
+import { formatMetricName, isMetricUnanalysed } from './subject.ts';
 import { describePassedCanary } from './until-verdict.ts';
 import { formatOldAndNewVersion } from './versions.ts';
 import { describeRolloutWaits, formatRolloutTimeSpan } from './waits.ts';
@@ -85,7 +86,7 @@ const renderOutcomeSummary = (rollout: Rollout): string => {
     case 'promoted':
     case 'passed':
       return renderBulletList([
-        ...describeUnanalysedMetrics(rollout),
+        ...listMembers(rollout).flatMap((member) => describeUnanalysedMetrics(member, rollout.members !== undefined)),
         ...(rollout.phase === 'passed' ? describePassedCanary(rollout) : []),
       ]);
     case 'halted':
@@ -95,14 +96,21 @@ const renderOutcomeSummary = (rollout: Rollout): string => {
   }
 };
 
-/** Names the metrics that had no verdict in any step, so that their figures are not taken for a pass. */
-const describeUnanalysedMetrics = ({ plan, record }: Rollout): readonly InlineText[] => {
+/** Names the metrics that ended without a verdict, so that their figures are not taken for a pass. */
+const describeUnanalysedMetrics = (member: Rollout, isInGroup: boolean): readonly InlineText[] => {
+  const { plan, record } = member;
   const lines: InlineText[] = [];
-  const allResults = record.steps.flatMap(({ metrics }) => metrics);
-  for (const [name, results] of Map.groupBy(allResults, (result) => result.name)) {
-    if (!results.every(isMetricUnanalysed)) continue;
-    const title = boldText(inlineText`${getMetricTitle(plan.metrics, name)}`);
-    lines.push(inlineText`${title} was not analysed: ${inlineMessage(results.at(-1)?.explanation ?? '')}.`);
+  // The headline already says that `promote` skipped a step.
+  const lastStep = record.steps.findLast(({ verdict }) => verdict !== 'skipped') ?? record.steps.at(-1);
+  for (const { name, explanation } of lastStep?.metrics.filter(isMetricUnanalysed) ?? []) {
+    const analysedStep = record.steps.findLast(({ metrics }) =>
+      metrics.some((metric) => metric.name === name && !isMetricUnanalysed(metric)),
+    );
+    const subject = inlineText`${formatMetricName(plan, name)}${isInGroup ? ` of ${plan.target.deployment}` : ''}`;
+    const title = boldText(
+      inlineText`Not analysed${analysedStep ? ` above ${formatWeight(analysedStep.weight)}` : ''}`,
+    );
+    lines.push(inlineText`${title}: ${subject} (${inlineMessage(explanation)}).`);
   }
   return lines;
 };

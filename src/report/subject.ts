@@ -162,3 +162,5 @@ export const formatStepSuffix = ({ mirror = 0, isForMatchedUsers }: Partial<Plan
 };
 
 export const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';
+
+export const getRollingBackIcon = (rollout: Rollout): string => (wasRolloutAborted(rollout) ? '🟠' : '🔴');

@@ -16,7 +16,9 @@ export const measureText = (text: string): number =>
 
 /** A word includes its leading spaces. Code in backticks is one word, and so is a command without them. */
 const splitWords = (text: string): readonly string[] =>
-  text.match(/ *(?:(?:kubectl|helm|gh|canary-rollout) [a-z-].*?(?:\.(?= [A-Z])|$)|(?:`[^`]*`|[^ ])+)/g) ?? [];
+  text.match(
+    / *(?:(?:kubectl|helm|gh|canary-rollout) [a-z-].*?(?:\.(?= [A-Z])|[:,](?= [a-z])|$)|(?:`[^`]*`|[^ ])+)/g,
+  ) ?? [];
 
 const wrapWords = (text: string, width: number): readonly string[] => {
   const lines: string[] = [];
@@ -77,16 +79,16 @@ const fitColumns = (header: Cells, rows: readonly Cells[], tableWidth: number): 
 };
 
 /**
- * Aligns a table within `width`, and within `maxWidth`. Long cells wrap. A column that still does not fit is printed
- * below each row as `Title: value`, and so is a cell beyond the header, without a title.
+ * Aligns a table within `width`, and within 100 columns. Long cells wrap. A column that still does not fit is printed
+ * below each row as `Title: value`, and so is a cell beyond the header, without a title. A null width keeps each
+ * row on one line.
  */
 export const formatTextTable = (
   [header = [], ...rows]: readonly Cells[],
-  width: number,
+  width: number | null,
   indent = '',
-  maxWidth = MAX_TABLE_WIDTH,
 ): string => {
-  const tableWidth = Math.min(width, maxWidth) - indent.length;
+  const tableWidth = width === null ? Number.POSITIVE_INFINITY : Math.min(width, MAX_TABLE_WIDTH) - indent.length;
   const columns = fitColumns(header, rows, tableWidth);
   const lines: string[] = [];
   for (const row of [header, ...rows]) {

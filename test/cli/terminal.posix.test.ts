@@ -54,11 +54,12 @@ describe.concurrent('the CLI in a pseudo-terminal', () => {
       const routeSpecBefore = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const pty = laptop.terminal(['run', ...GOOD_RELEASE_ARGS, ...buildMetricsFlags(shop), '--yes']);
       const watcher = laptop.terminal(['status', '--watch']);
-      const metricsTable = /failures +0% \(0\/[1-9][\d,]*\) +0% \(0\/[1-9][\s\S]*latency p99 +\S.* ms +\S.* ms/;
+      const metricsTable =
+        /Error rate +0% \(0\/[1-9][\d,]*\) +0% \(0\/[1-9][\s\S]*Latency p99, all steps +\S.* ms +\S.* ms/;
 
       for (const screen of await Promise.all([pty.shows(metricsTable), watcher.shows(metricsTable)])) {
         expect(screen).toMatch(/Traffic +█{15}░{15} +50%/);
-        expect(screen).toMatch(/pods ready +\d\/\d +3\/3/);
+        expect(screen).toMatch(/Pods ready +\d\/\d +3\/3/);
         expect(screen.match(/CANARY/g)).toHaveLength(1);
       }
       pty.type(CTRL_C);

@@ -170,7 +170,7 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
     return { kind: 'reached', level: 'V2' };
   if (replicas !== desiredReplicas)
     return createPendingVerification(
-      `${formatObjectRef(canaryRef)} to have ${desiredReplicas} replicas (currently ${replicas})`,
+      `${formatObjectRef(canaryRef)} to be scaled to ${desiredReplicas} (currently ${replicas})`,
     );
 
   const status = canary === null ? undefined : asBuiltInKind('Deployment', canary).status;

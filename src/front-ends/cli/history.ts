@@ -41,7 +41,7 @@ const printReleaseTable = ({ terminal, programName }: CliContext, releases: read
   );
   const width = terminal.getWidth('stdout');
   // Scripts read the columns of a release from one line, so a pipe has no limit.
-  terminal.writeStdout(formatTextTable([HEADER, ...rows], width, '', Number.isFinite(width) ? undefined : width));
+  terminal.writeStdout(formatTextTable([HEADER, ...rows], Number.isFinite(width) ? width : null));
 };
 
 export const runHistorySubcommand = async (cli: CliContext): Promise<number> => {

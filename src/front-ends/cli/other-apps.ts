@@ -41,10 +41,13 @@ export const readStatusOfAllApps = async (
   // Two steps may share a Deployment.
   const rollouts = [...new Map(entries.map((entry) => [`${entry.namespace}/${entry.deployment}`, entry])).values()];
   const otherScopes = others.flatMap((status) => status.searchScope ?? []);
+  const uncheckedCount = otherApps.length - others.length;
+  const caveat =
+    uncheckedCount === 0 ? '' : `, but ${uncheckedCount} of ${otherApps.length + 1} apps could not be checked`;
   const outcome = {
     ...first,
     rollouts,
-    reason: { ...first.reason, text: describeOpenRolloutCount(rollouts.length) },
+    reason: { ...first.reason, text: `${describeOpenRolloutCount(rollouts.length)}${caveat}` },
     ...(searchScope && rollouts.length === 0 && { searchScope: mergeSearchScopes(searchScope, otherScopes) }),
   };
   return { ...execution, result: { ...execution.result, outcome } };

@@ -92,7 +92,7 @@ const buildMetricRows = (rollout: Rollout, name: string): readonly TableRow[] =>
   const latencyRows = spec?.kind === 'latency' && state !== undefined ? buildLatencyRows(rollout, spec, state) : [];
   if (latencyRows.length > 0)
     return latencyRows.map(({ title, canary, stable }, index) => ({
-      cells: [`${toSafeSingleLine(title, MAX_NAME_LENGTH)} so far`, canary, stable],
+      cells: [`${toSafeSingleLine(title, MAX_NAME_LENGTH)}, all steps`, canary, stable],
       note: index === 0 ? note : undefined,
     }));
   const title =

@@ -17,7 +17,8 @@ import { describeDryRunRollbacks } from '../sections.ts';
 import { isTrafficConfirmedOnStable } from '../subject.ts';
 import { formatOldAndNewVersion, formatRollbackTarget } from '../versions.ts';
 
-const MAX_METRICS_SHOWN = 3;
+/** A preset takes up to four rows, and two more are left for the user's own metrics. */
+const MAX_ROWS_SHOWN = 6;
 
 const withoutNullLines = (lines: readonly (InlineText | null)[]): readonly InlineText[] =>
   lines.filter((line) => line !== null);
@@ -27,9 +28,9 @@ const joinSentences = (parts: readonly (InlineText | null)[]): InlineText | null
 
 /** Gives the first rows of the report's table. */
 const summariseMetricValues = (rollout: Rollout): InlineText | null => {
-  const rows = listComparisonRows(rollout).slice(0, MAX_METRICS_SHOWN);
+  const rows = listComparisonRows(rollout).slice(0, MAX_ROWS_SHOWN);
   const texts = rows.map(({ title, canary, stable }) => inlineText`${title}: canary ${canary}, stable ${stable}`);
-  return texts.length === 0 ? null : joinInline(texts, ' · ');
+  return texts.length === 0 ? null : inlineText`Over all steps · ${joinInline(texts, ' · ')}`;
 };
 
 const formatAdviceSentence = (text: string | null): InlineText | null =>

@@ -115,7 +115,7 @@ const runQuickStartCase = async (scene: CaseNamespace, route: string): Promise<v
     shell.type(CTRL_C);
     scene.claim(
       '`status --watch` follows the rollout',
-      (await statusExitCode) === 0 && shell.raw().includes('pods ready'),
+      (await statusExitCode) === 0 && shell.raw().includes('Pods ready'),
       '',
     );
     expectReleaseOutcome(scene, release, 'promoted, completed');

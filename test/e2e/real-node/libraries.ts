@@ -23,7 +23,7 @@ const runOtelCase = async (scene: CaseNamespace, inputs: ActionInputs): Promise<
   expectFailedMetric(scene, bad, 'otel: failures');
   const good = await scene.release('v2', inputs);
   expectReleaseOutcome(scene, good, PROMOTED);
-  expectReportMatches(scene, good, 'compares latency', /.*otel: latency.*/);
+  expectReportMatches(scene, good, 'compares latency', /.*Latency p99.*/);
 };
 
 const runSloCase = async (scene: CaseNamespace): Promise<void> => {

@@ -164,7 +164,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
           buildStepRecord(2000, '10:04:14', { verdict: 'aborted', heldMs: 10_400 }),
         ],
       },
-      reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
+      reason: { code: 'aborted-by-user', text: 'Aborted by octocat', metric: null },
       control: {
         commands: [
           buildRecordedCommand('10:03:00', {
@@ -335,7 +335,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         control: { phaseOnReopen: null, paused: null },
         promotion: { isUndoing: true },
         stage: { ...promotedRollout.stage, name: 'return-some' },
-        reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
+        reason: { code: 'aborted-by-user', text: 'Aborted by octocat', metric: null },
         record: { finishedAt: null },
       }),
     ),
@@ -347,7 +347,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         phase: 'rolled-back',
         control: { phaseOnReopen: null, paused: null, commands: [buildRecordedCommand('10:19:50', { name: 'abort' })] },
         promotion: { isUndoing: true },
-        reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
+        reason: { code: 'aborted-by-user', text: 'Aborted by octocat', metric: null },
         traffic: {
           ...promotedRollout.traffic,
           desired: toTrafficSplit(0),

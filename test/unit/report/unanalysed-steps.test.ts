@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { StepMetric } from '../../../src/base/model/rollout.ts';
+import { renderJobSummary } from '../../../src/report/comment.ts';
 import { buildResultOutput } from '../../../src/report/result.ts';
 import { renderStepTable } from '../../../src/report/table.ts';
 import { buildErrorStepMetric, buildStepRecord, buildTestRollout } from '../../fakes/rollout.ts';
@@ -38,3 +39,22 @@ test('shows a finished step as passed only if one of its metrics had data', () =
     PROPERTY_OPTIONS,
   );
 });
+
+test.each(['pending', 'ignored', 'pass'] as const)(
+  'a promotion says outside its collapsed sections if the last verdict was not a pass: %s',
+  (verdict) => {
+    const steps = (['pass', verdict] as const).map((kind, index) =>
+      buildStepRecord(500 * (index + 1), '10:02:10', {
+        verdict: 'passed',
+        metrics: [buildErrorStepMetric([0, 40], [0, 500], { verdict: kind })],
+      }),
+    );
+    const rollout = buildTestRollout({ phase: 'promoted', record: { steps } });
+    const [visible = ''] = renderJobSummary(
+      { kind: 'finished', rollout },
+      { now: 0, journal: [], pods: [], showsPodLogs: false },
+    ).split('<details');
+
+    expect(/not analysed/i.test(visible)).toBe(verdict !== 'pass');
+  },
+);

@@ -66,7 +66,7 @@ const reportNoPodResponded = (
   }
   const message =
     failedPods.length === 0
-      ? `${postponedCount} pods have not been scraped yet.`
+      ? `${postponedCount === 1 ? '1 pod has' : `${postponedCount} pods have`} not been scraped yet.`
       : `Got ${describeUnresponsivePods(failedPods)}.`;
   report('scrape-unreachable', { where: source.inputName, message, advice: 'Check the metrics port and path.' });
 };

@@ -37,7 +37,7 @@ export const checkTrafficIsSufficient = (
   const idle = findIdlePeriod(history, signals);
   if (idle !== null && idle.durationMs >= MIN_IDLE_MS) {
     report('metrics-low-traffic', {
-      where: 'metrics',
+      where,
       message: describeMissingUsers(idle, spec),
       advice: buildGeneratedLoadAdvice(spec),
       failsHealthyRelease: true,

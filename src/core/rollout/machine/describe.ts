@@ -176,9 +176,7 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
   }
   if (!hasStageFlag(before.stage, 'isFallbackToCanary') && after.stage.name === 'keep-canary') {
     const isWeightUnchanged = after.traffic.desired.canary === before.traffic.desired.canary;
-    const trafficText = isWeightUnchanged
-      ? 'Traffic is unchanged'
-      : 'Shifting traffic to the canary, which passed the analysis';
+    const trafficText = isWeightUnchanged ? 'Traffic is unchanged' : 'Shifting traffic to the canary';
     const text = `Promotion stopped. ${after.reason?.text ?? ''}. ${trafficText}`;
     return [createLogEntry(after, event.now, text, 'warning')];
   }

@@ -10,7 +10,7 @@ import { isSplitByRouter, isStableOnOldVersion, isStableUpdatedInPlace } from '.
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../../base/model/workload-kind.ts';
-import { formatDuration } from '../../../base/util/format.ts';
+import { formatDuration, formatPodCount } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isCanaryDownAndStableUp, isStableDownWithTraffic } from './phases/in-place.ts';
 import { checkLoadTestFailure } from './phases/load.ts';
@@ -106,7 +106,7 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
   }
   const { stableReplicas } = rollout.plan;
   if (observation.stable.replicas < stableReplicas && !isAutoscalerMinimumNotYetPinned(rollout)) {
-    const scaleText = `from ${stableReplicas} to ${observation.stable.replicas} pods`;
+    const scaleText = `from ${stableReplicas} to ${formatPodCount(observation.stable.replicas)}`;
     return createFailureReason(
       'stable-changed',
       `${describeStableWorkload(target)} was scaled down ${scaleText} during the rollout`,

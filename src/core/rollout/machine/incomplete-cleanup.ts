@@ -1,8 +1,10 @@
 // Describes the objects that the user must restore by hand after a cleanup stage has failed.
+
 import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ExistingCanary, PinnedAutoscaler, Target } from '../../../base/model/target.ts';
+import { formatPodCount } from '../../../base/util/format.ts';
 
 /**
  * Builds the warning for a cleanup stage that failed. It includes the original values for a manual restore, because the
@@ -32,5 +34,5 @@ const describePinnedAutoscaler = (autoscaler: PinnedAutoscaler): string => {
 /** Describes the original replicas and images of the user's own canary Deployment. */
 const describeOriginalCanaryDeployment = ({ namespace, canaryDeployment }: Target, pair: ExistingCanary): string => {
   const images = pair.images.map(({ container, image }) => `${container}=${image}`).join(', ');
-  return `Before the rollout, Deployment ${namespace}/${canaryDeployment} had ${pair.replicas} replicas and ${images}`;
+  return `Before the rollout, Deployment ${namespace}/${canaryDeployment} had ${formatPodCount(pair.replicas)} and ${images}`;
 };

@@ -9,6 +9,7 @@ import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { MIN_REPLICAS_PATH, type PinnedAutoscaler, type Target } from '../../../base/model/target.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
+import { formatPodCount } from '../../../base/util/format.ts';
 import { asArray, asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 
@@ -112,7 +113,7 @@ export const recordAutoscalerResize = (rollout: Rollout, replicas: number, outco
   if (outcome.kind === 'failed' || !outcome.final)
     return updateRollout(rollout, { effects: { autoscalerResizeAt: now + RESIZE_RETRY_MS } });
   const ref = rollout.plan.target.autoscaler?.ref;
-  const warning = `The load needs ${replicas} pods, but minReplicas of ${ref === undefined ? 'the autoscaler' : formatObjectRef(ref)} could not be raised: ${outcome.reason}`;
+  const warning = `The load needs ${formatPodCount(replicas)}, but minReplicas of ${ref === undefined ? 'the autoscaler' : formatObjectRef(ref)} could not be raised: ${outcome.reason}`;
   return withWarnings(updatedRollout, warning);
 };
 
@@ -133,6 +134,6 @@ export const describeStableAutoscalerWait = (rollout: Rollout, now: Ms): string 
   const isWithinTimeout = now - stage.since < Math.min(MAX_AUTOSCALER_WAIT_MS, plan.timings.readyTimeoutMs / 2);
   const isRaised = neededReplicas > plan.stableReplicas;
   return isRaised && replicas < neededReplicas && isWithinTimeout
-    ? `the autoscaler to scale stable to ${neededReplicas} pods`
+    ? `the autoscaler to scale stable to ${formatPodCount(neededReplicas)}`
     : null;
 };

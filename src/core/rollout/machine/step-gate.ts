@@ -325,11 +325,8 @@ const withIdleServiceCause = (rollout: Rollout, reason: Reason | null): Reason |
   // A canary that hangs with all traffic also leaves both versions without requests.
   if (rollout.traffic.desired.canary === ALL_TRAFFIC || state.total.canary.requests + state.step.stable.requests > 0)
     return reason;
-  // Missing series have other causes too, so they count only if pre-flight also saw too few users.
-  if (state.noDataSince !== null) {
-    const wasPredicted = rollout.record.findings?.some(({ rule }) => rule === 'metrics-low-traffic');
-    return wasPredicted ? { ...reason, isServiceIdle: true } : reason;
-  }
+  // Missing series have other causes too.
+  if (state.noDataSince !== null) return reason;
   const text = `Neither version had a user request for ${formatDuration(rollout.plan.timings.noDataTimeoutMs)}`;
   return { ...reason, text, isServiceIdle: true };
 };

@@ -12,6 +12,7 @@ import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { autoscalerTargetsDeployment } from '../../../base/kube/workloads.ts';
 import type { CopiedResource, PinnedAutoscaler, Target } from '../../../base/model/target.ts';
 import { MAX_REPLICAS_PATH, MIN_REPLICAS_PATH } from '../../../base/model/target.ts';
+import { formatPodCount } from '../../../base/util/format.ts';
 import { asRecord, omitKeys, toJson } from '../../../base/util/shape.ts';
 import { type Discovery, isCreatedByThisRollout } from './read/discovery.ts';
 
@@ -89,7 +90,7 @@ const checkHpaCanHoldStableSize = (
   const where = formatAutoscalerName(discovery, scaler);
   const { name } = scaler.object.metadata;
   const owner = findControllerOwnerRef(scaler.object);
-  const clause = `has ${start} pods, and ${where}`;
+  const clause = `has ${formatPodCount(start)}, and ${where}`;
   const stable = `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
   if (maximum < start) {
     const message = `${stable} ${clause} allows at most ${maximum}, so stable is about to be scaled down.`;

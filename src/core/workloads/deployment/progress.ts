@@ -14,6 +14,7 @@ import { toSanitizedPodError } from '../../../base/kube/untrusted-text.ts';
 import type { StageProgress, VersionStatus } from '../../../base/model/observation.ts';
 import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
+import { formatPodCount } from '../../../base/util/format.ts';
 import { assertNever, type VersionRole } from '../../../base/util/units.ts';
 import { createPending, PROGRESS_DONE } from '../base/requests.ts';
 import { type ReplacePodsStage, runsControl } from './canary/control.ts';
@@ -84,7 +85,8 @@ const describePendingCanaryUpdate = (deployment: Deployment, target: Target, rep
   if (!hasReleasedVersion(deployment, target))
     return `the new image in ${formatObjectRef(getDeploymentRef(target, 'canary'))}`;
   if (!status.isGenerationObserved) return `the Deployment controller to observe ${deployment.name}`;
-  if (replicas === 0 && status.replicas > 0) return `${status.replicas} pods of the previous version to terminate`;
+  if (replicas === 0 && status.replicas > 0)
+    return `${formatPodCount(status.replicas)} of the previous version to terminate`;
   return status.updated < deployment.replicas
     ? `${status.updated} of ${deployment.replicas} pods on the new image`
     : describeRemainingOldPods(deployment);
@@ -150,7 +152,7 @@ const getPodReplacementProgress = (
 
 const describeRemainingOldPods = ({ status }: Deployment): string | null =>
   status.replicas > status.updated
-    ? `${status.replicas - status.updated} pods of the old ReplicaSet to terminate`
+    ? `${formatPodCount(status.replicas - status.updated)} of the old ReplicaSet to terminate`
     : null;
 
 /**
@@ -240,7 +242,7 @@ export const getDeploymentStageProgress = (
       return getDeletionProgress(
         cache,
         getDeploymentRef(target, 'canary'),
-        remainingPods === 0 ? '' : ` (${remainingPods} pods left)`,
+        remainingPods === 0 ? '' : ` (${formatPodCount(remainingPods)} left)`,
       );
     }
     case 'give-back':

@@ -4,6 +4,7 @@ import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { HPA_KIND, type KubeObject, readLastAppliedConfig, SCALED_OBJECT } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import { isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
+import { formatPodCount } from '../../../base/util/format.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
 import { buildMergePatchRequest } from '../objects/apply.ts';
@@ -68,7 +69,7 @@ export const checkAutoscaledReplicas = (
 ): void => {
   if (live === null || withAutoscaledReplicas(afterRelease, live) === afterRelease) return;
   const where = `${ref.kind} ${ref.name}`;
-  const sizes = `from ${getReplicaCount(live)} to ${getReplicaCount(afterRelease)} pods`;
+  const sizes = `from ${getReplicaCount(live)} to ${formatPodCount(getReplicaCount(afterRelease))}`;
   if (helm?.rollbackTo === undefined) {
     const message = `${where} keeps the size that its autoscaler set. Its \`replicas\` would have shrunk it ${sizes}`;
     report('replicas-left-to-autoscaler', { where, message });

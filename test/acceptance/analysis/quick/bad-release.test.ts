@@ -60,7 +60,7 @@ describe.concurrent('a release that fails requests', () => {
       expect(release.result.harm.canaryFailures).toBe(failures);
       const [comment] = shop.github.comments;
       expect(comment?.body).toMatch(/🔴 checkout: `1\.5\.0-bad50` rolled back at 20%/);
-      expect(comment?.body).toContain('**What failed**: `errors`: canary ');
+      expect(comment?.body).toContain('**What failed**: errors: canary ');
       expect(comment?.body).toContain('All traffic is on `1.4.1` again');
       for (const report of [comment?.body ?? '', release.summary]) {
         const [weights, errors] = readCharts(report);

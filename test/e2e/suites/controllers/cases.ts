@@ -92,7 +92,7 @@ export const pauseAndResumeCase: ControllerCase = {
 };
 
 export const abortCase: ControllerCase = {
-  ...{ key: 'aborted', description: 'aborted', servedVersion: null, comment: /aborted.*octocat asked/ },
+  ...{ key: 'aborted', description: 'aborted', servedVersion: null, comment: /aborted.*by octocat/ },
   expectedOutcomes: [HANDED_OVER, 'aborted aborted-by-user 1'],
   play: async (lane) => {
     const running = await startReleaseAndAwaitTraffic(lane, 'aborted');

@@ -10,6 +10,7 @@ import type { Labels } from '../../../../base/kube/selecting.ts';
 import type { StageProgress } from '../../../../base/model/observation.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
 import type { ExistingCanary, Target } from '../../../../base/model/target.ts';
+import { formatPodCount } from '../../../../base/util/format.ts';
 import { ok, problem, type Result } from '../../../../base/util/units.ts';
 import {
   buildJsonPatchWithLockTest,
@@ -139,7 +140,7 @@ export const getCanaryRestoreProgress = (
   const canary = findVersionDeployment(cache, target, 'canary');
   if (existingCanary === null || canary === null) return PROGRESS_DONE;
   if (canary.replicas !== existingCanary.replicas)
-    return createPending(`${formatObjectRef(ref)} to be scaled back to ${existingCanary.replicas} replicas`);
+    return createPending(`${formatObjectRef(ref)} to be scaled back to ${formatPodCount(existingCanary.replicas)}`);
   if (images === 'found' && listContainersToRestore(canary, target, existingCanary).length > 0)
     return createPending(`${formatObjectRef(ref)} to be restored to its original image`);
   if (isDeploymentRolledOut(canary)) return PROGRESS_DONE;

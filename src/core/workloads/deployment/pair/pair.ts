@@ -12,6 +12,7 @@ import { containersRunImages } from '../../../../base/kube/pair.ts';
 import { type Labels, matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
 import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { ExistingCanary } from '../../../../base/model/target.ts';
+import { formatPodCount } from '../../../../base/util/format.ts';
 import { findClosestName, formatNameList } from '../../../../base/util/name-suggestions.ts';
 import { asRecord, omitKeys } from '../../../../base/util/shape.ts';
 import { type Discovery, isCreatedByThisRollout, isPodBeingDeleted } from '../read/discovery.ts';
@@ -169,7 +170,7 @@ const checkCanaryNotAlreadyReleased = (
 ): void => {
   if (discovery.request.splitUnit === 'requests' || canary.replicas === 0) return;
   if (!containersRunImages(canary.containers, version.images)) return;
-  const message = `${formatExistingCanaryName(discovery)} already runs the new version, with ${canary.replicas} pods behind the Service. Users reach it before it is analysed.`;
+  const message = `${formatExistingCanaryName(discovery)} already runs the new version, with ${formatPodCount(canary.replicas)} behind the Service. Users reach it before it is analysed.`;
   const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${canary.name} --replicas=0\`.`;
   report('pair-already-released', { where: formatExistingCanaryName(discovery), message, advice });
 };
