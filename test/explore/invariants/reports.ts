@@ -63,10 +63,13 @@ const reportsAgree: Invariant = {
     const comment = stripMarkdown(trace.comments.find(({ body }) => body.startsWith('<!--'))?.body ?? '');
     if (status?.state !== COMMIT_STATE_BY_STATUS[getRunStatusOutput(run)])
       return `the run ended as ${getRunStatusOutput(run)}, but the commit status is ${status?.state}`;
-    const lastLine = stripMarkdown(run.lastLine.replace(/…$/, ''));
-    if (status?.description !== run.lastLine.replace(/^\S+ /, ''))
+    // A run that did not release ends with an annotation, in which advice follows the whole headline.
+    const annotation = /^::(?:error|warning)::(.*)/.exec(run.lastLine)?.[1]?.replaceAll('%25', '%');
+    const [, icon = '', text = ''] = /^(\S+) (.*)/.exec(annotation ?? run.lastLine) ?? [];
+    const headline = status?.description?.replace(/…$/, '') ?? '';
+    if (headline === '' || (annotation === undefined ? text !== status?.description : !text.startsWith(headline)))
       return `the commit status "${status?.description}" differs from the last log line "${run.lastLine}"`;
-    return comment.includes(lastLine) ? null : `the comment does not contain "${run.lastLine}"`;
+    return comment.includes(stripMarkdown(`${icon} ${headline}`)) ? null : `the comment does not contain "${headline}"`;
   },
 };
 
