@@ -5,6 +5,7 @@ import type { Ms } from '../util/units.ts';
 import { asBuiltInKind } from './built-in.ts';
 import { isReadyConditionTrue } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
+import { condensePullError } from './pod-pull-error.ts';
 import { IMAGE_NOT_FOUND_ERROR, listPodTroubles, type PodTrouble, PULL_DENIED_ERROR } from './pod-trouble.ts';
 import { findLastPodWarning } from './pod-warnings.ts';
 import { toSanitizedPodError } from './untrusted-text.ts';
@@ -54,11 +55,11 @@ const describeRefusedPull = (error: string): string => {
 };
 
 const describeFinalTrouble = (trouble: PodTrouble, hasReadyPod: boolean, wait: PodWait | null): string | null => {
-  const { kind, pod, container, reason, pendingCause = '' } = trouble;
+  const { kind, pod, container, reason, pullError = '' } = trouble;
   const image = container?.image || 'its image';
   if (reason === 'InvalidImageName') return `${image} is not a valid image name`;
   if (kind === 'missing-image' && (wait === null || isImageOverdue(pod, wait)))
-    return `${image} ${describeRefusedPull(pendingCause)} (${pendingCause})`;
+    return `${image} ${describeRefusedPull(pullError)} (${condensePullError(pullError)})`;
   const restarts = container?.restartCount ?? 0;
   const isBackingOff = container?.state?.waiting?.reason === 'CrashLoopBackOff';
   if (!isBackingOff || restarts < MIN_CRASH_LOOP_RESTARTS || hasReadyPod) return null;

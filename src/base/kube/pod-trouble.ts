@@ -5,6 +5,7 @@ import { asCount, asString } from '../util/shape.ts';
 import { asBuiltInKind, type ContainerStatus } from './built-in.ts';
 import { findStatusCondition, formatReasonAndMessage, isConditionTrue, isReadyConditionTrue } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
+import { describePullErrorWithImage } from './pod-pull-error.ts';
 import { findLastPodWarning, type PodWarning } from './pod-warnings.ts';
 import { listContainerStatuses } from './pods.ts';
 import { toSanitizedLine, toSanitizedPodError } from './untrusted-text.ts';
@@ -33,6 +34,8 @@ interface Diagnosis {
   readonly reason?: string;
   /** The error for which a container is not started, as `Reason: message`. */
   readonly pendingCause?: string;
+  /** The kubelet's whole error for a failed pull, by which the failure is classified. */
+  readonly pullError?: string;
   readonly container?: ContainerStatus;
 }
 
@@ -128,11 +131,12 @@ const diagnoseFailedPull = (status: ContainerStatus, { warning, pods }: PodConte
   const state = formatReasonAndMessage(status.state?.waiting);
   // During the back-off, older kubelets leave the registry's error out of the status, and only an Event has it.
   const lacksError = /^ImagePullBackOff: Back-off pulling image "[^"]*"$/.test(state);
-  const text = lacksError && warning !== null ? `ImagePullBackOff: ${warning.message}` : state;
+  const pullError = lacksError && warning !== null ? `ImagePullBackOff: ${warning.message}` : state;
+  const text = describePullErrorWithImage(pullError);
   // The kubelet alternates between a failure and its back-off, so both are reported under the back-off's name.
-  const failure = { text, pendingCause: text, reason: 'ImagePullBackOff' };
-  if (isImageRunning(status, pods) || REGISTRY_OUTAGE_ERROR.test(text)) return { ...failure, kind: 'blocked' };
-  return { ...failure, kind: isRefusedPull(text) ? 'missing-image' : 'failing' };
+  const failure = { text, pendingCause: text, pullError, reason: 'ImagePullBackOff' };
+  if (isImageRunning(status, pods) || REGISTRY_OUTAGE_ERROR.test(pullError)) return { ...failure, kind: 'blocked' };
+  return { ...failure, kind: isRefusedPull(pullError) ? 'missing-image' : 'failing' };
 };
 
 const diagnoseWaitingContainer = (status: ContainerStatus, reason: string, context: PodContext): Diagnosis => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { findPermanentStartFailure } from '../../../../src/base/kube/pod-start.ts';
+import { describeWhyPodIsPending } from '../../../../src/base/kube/pod-trouble.ts';
 
 const buildWaitingPod = (reason: string, message = '', extraStatus: object = {}): KubeObject => ({
   apiVersion: 'v1',
@@ -59,4 +60,21 @@ test('ignores the start failure of a terminating pod', () => {
       { ...terminatingPod, metadata: { name: 'web-1', deletionTimestamp: '2026-01-01T00:00:00Z' } },
     ]),
   ).toBeNull();
+});
+
+const wrapPullError = (code: string, answer: string): string =>
+  `Back-off pulling image "r/web:9": ErrImagePull: rpc error: code = ${code} desc = failed to pull and unpack image "r/web:9": failed to resolve reference "r/web:9": ${answer}`;
+
+test.each([
+  ['NotFound', 'r/web:9: not found', 'not found', true],
+  ['NotFound', 'no match for platform', 'no match for platform', true],
+  ['Unknown', 'failed to authorize: 401 Unauthorized', 'failed to authorize: 401 Unauthorized', true],
+  ['Unknown', 'dial tcp: i/o timeout', 'dial tcp: i/o timeout', false],
+])("shows only the registry's answer, but classifies the whole error: %s, %s", (code, answer, shown, isFinal) => {
+  const pods = [buildWaitingPod('ImagePullBackOff', wrapPullError(code, answer), { image: 'r/web:9' })];
+
+  expect(describeWhyPodIsPending(pods)).toBe(`ImagePullBackOff: ${shown} (image r/web:9)`);
+  expect(findPermanentStartFailure(pods)).toEqual(
+    isFinal ? expect.stringContaining(`(ImagePullBackOff: ${shown})`) : null,
+  );
 });
