@@ -18,18 +18,30 @@ export const listLogsPresetPermissions = ({ analysis }: Spec): readonly Permissi
     ? []
     : [{ group: '', resource: 'pods/log', verbs: ['get'], why: 'compare the errors that canary and stable log' }];
 
+/** A workload without a Service is taken for a worker, which has no requests to count. */
+const hasOnlyLogsForRequests = ({ target, metrics, load, smokeTests = [], workflows = [] }: Plan): boolean =>
+  target.service !== null && load === undefined && metrics.length + smokeTests.length + workflows.length === 0;
+
 export const checkLogsPreset = async (
   { cluster, workload, signal }: PreflightContext,
-  { analysis: { logs }, steps, target }: Plan,
+  plan: Plan,
   cache: ObjectCache,
   report: ReportFinding,
 ): Promise<void> => {
+  const { steps, target } = plan;
+  const { logs } = plan.analysis;
   if (logs === undefined) return;
   const overrides = logs.dryRun || logs.onNoData === 'ignore' ? ({ severity: 'warning' } as const) : {};
   if (!steps.some(canCompareLogsAtWeight)) {
     const message = 'No step has a weight between 0% and 100%, so the logs of canary and stable cannot be compared.';
     const advice = 'Add such a step, or remove `preset: logs`.';
     return report('logs-no-split', { where: WHERE, message, advice, ...overrides });
+  }
+  if (hasOnlyLogsForRequests(plan)) {
+    const message =
+      'Only logs are analysed, and they cannot show that the canary had any requests. A broken version that gets none is promoted.';
+    const advice = 'To send requests to both versions, set `load` to a path that the app serves.';
+    report('logs-only', { where: WHERE, message, advice });
   }
   const pods = workload.listPods(cache, target, 'stable').filter(isPodReadyAndStaying).slice(0, MAX_PODS_TO_TRY);
   const responses = await Promise.all(

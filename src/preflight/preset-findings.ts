@@ -180,6 +180,14 @@ const getAdviceForPresetMixingVersions = ({ kind, bothVersionsSeries, advice }: 
 
 const formatCodeList = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
+/** `load` must replace the preset, because a preset without series is rejected even with `on-no-data: ignore`. */
+const NO_SERIES_ADVICE = [
+  'Many libraries export no series before the first request, so send stable a few.',
+  'If it has had requests, check that it is scraped, with `namespace` and `pod` labels.',
+  'To release without users, remove `preset: auto` and set `load` to a path that the app serves.',
+  "If the app's counter is not in docs/reference/presets.md, define a metric with `requests` and `failures`.",
+].join(' ');
+
 export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]): PresetResolution => {
   const emptyMisses = misses.filter((miss) => miss.kind === 'empty');
   const counters = emptyMisses.flatMap((miss) => miss.counterNames);
@@ -196,8 +204,8 @@ export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]
   const gap = findGapThatHidesSeries(emptyMisses);
   if (gap !== undefined) clauses.push(gap.message);
   const message = clauses.map(toSentence).join(' ');
-  const names = counters.length === 0 ? '' : ` Looked for ${formatCodeList([...new Set(counters)])}.`;
-  const generalAdvice = `Check that stable receives traffic and is scraped, and that its series have \`namespace\` and \`pod\` labels. Otherwise, define a metric with your own \`requests\` and \`failures\`.${names}`;
+  const generalAdvice =
+    noStatusReason === undefined ? NO_SERIES_ADVICE : 'Define a metric with your own `requests` and `failures`.';
   // A router with series that mix the versions is scraped, so its own advice comes first.
   const routerAdvice =
     gap?.advice ?? inseparableMisses.find(({ preset, why }) => why === preset.bothVersionsSeries?.why)?.preset.advice;

@@ -25,7 +25,8 @@ const findBlindSpot = (details: PlanDetails): string | null => {
     if (decidingMetrics.every(({ kind }) => kind === 'latency')) return `${undetected}: no metric counts errors`;
   }
   const hasOnlyLogs = plan.metrics.length === 0 && plan.load === undefined && !hasChecks;
-  if (hasOnlyLogs && plan.target.service !== null) return 'it detects failed requests only if the app logs them';
+  if (hasOnlyLogs && plan.target.service !== null)
+    return 'it detects a failure only if the canary gets requests and logs errors';
   return findForecastBlindSpot(plan, getShownForecast(details));
 };
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { servePodApp } from '../../sandbox/pod-app.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
@@ -26,6 +27,7 @@ describe('`preset: logs`', () => {
       const passed = { metrics: [{ name: 'log errors', verdict: 'pass' }] };
       expect(release.result.steps).toMatchObject([passed, passed]);
       expect(release.result.findings.map(({ rule }) => rule)).not.toContain('metrics-not-configured');
+      expect(release.result.findings.map(({ rule }) => rule)).not.toContain('logs-only');
       const preflightReads = 3;
       const reads = shop.cluster.calls.filter(({ resource }) => resource === 'pods/log');
       expect(reads.length).toBeLessThanOrEqual(preflightReads + 6 * 6);
@@ -116,6 +118,38 @@ describe('`preset: logs`', () => {
     "warns if stable's log is empty",
     inShop({ objects: buildShopObjects({ templateAnnotations: { 'sandbox/logs': '' } }) }, async (shop) => {
       expectFinding(await shop.release({ ...INPUTS, command: 'plan' }), 'logs-empty', 'warning');
+    }),
+  );
+});
+
+describe('an app that never had a request', () => {
+  const IDLE = { objects: APP };
+  const RELEASE = { image: GOOD_IMAGE, weights: '50', interval: '15s' };
+
+  test(
+    'gets a warning before traffic if only its logs are analysed, but not with `load`',
+    inShop(IDLE, async (shop) => {
+      const inputs = { ...RELEASE, prometheus: '', metrics: '- preset: logs' };
+      expectFinding(await shop.release({ ...inputs, command: 'plan' }), 'logs-only', 'warning');
+      const withLoad = await shop.release({ ...inputs, command: 'plan', load: '/api/orders' });
+      expect(withLoad.result.status).toBe('planned');
+      expect(withLoad.everything).not.toContain('logs-only');
+
+      const lines: string[] = [];
+      await shop.release(inputs, { onLine: (line) => void lines.push(line) });
+      expect(lines.join('\n')).toMatch(/logs-only.*Creating canary/s);
+    }),
+  );
+
+  test(
+    'is rejected with `preset: auto`, and released with `load` in its place, as advised',
+    inShop(IDLE, async (shop) => {
+      const rejection = await shop.release({ ...RELEASE, metrics: '- preset: auto' });
+      expectFinding(rejection, 'preset-no-data', 'error');
+      expect(rejection.summary).toContain('`load`');
+
+      servePodApp(shop);
+      expectStatus(await shop.release({ ...RELEASE, metrics: '', load: '/api/orders' }), 'promoted', 'completed', 0);
     }),
   );
 });

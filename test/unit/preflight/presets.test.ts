@@ -364,12 +364,12 @@ describe('`preset: auto`', () => {
     expect(metrics.map(({ name }) => name)).toEqual(['traefik: failures', 'traefik: latency']);
   });
 
-  test('lists the metrics it tried and the presets it skipped if `auto` finds nothing', async () => {
+  test('links to the metric names, and lists the presets it skipped if `auto` finds nothing', async () => {
     const resolved = await resolveOnePreset(auto, REPLICAS_TARGET, /^nginx_/);
 
     expect(resolved.metrics).toEqual([]);
     expect(resolved.findings).toHaveLength(1);
-    expect(formatFindings(resolved)).toContain('`istio_requests_total`, `response_total`, `http_server_');
+    expect(formatFindings(resolved)).toContain('docs/reference/presets.md');
     expect(formatFindings(resolved)).toEqual(
       stringWithFragments('preset-no-data', '`traefik`, `envoy-gateway`, `contour`, `nginx`, `consul`'),
     );

@@ -29,6 +29,10 @@ export const METRICS_CATALOG = {
     'metrics-unreachable',
     "`preset: logs` is set, but the API server does not return stable's log. Check that `kubectl logs` works with the same credentials.",
   ),
+  'logs-only': defineWarningRule(
+    'metric-no-data',
+    'Only logs are analysed, so a broken canary that gets no requests is promoted. Add `load` or request metrics.',
+  ),
   'logs-empty': defineWarningRule(
     'metric-no-data',
     "`preset: logs` is set, but stable's log is empty. The analysis sees only what the app writes to stdout and stderr.",

@@ -68,7 +68,7 @@ const chooseSubstitute = async (cli: CliContext, why: string): Promise<Result<Co
   cli.run.log.warning(`${why} --load PATH generates requests instead, and --prometheus or --scrape names a source`);
   const choice = cli.terminal.isInteractive
     ? await promptForChoice(cli, 'analysis instead of request metrics', [
-        { value: 'logs', label: 'Compare the errors in the logs', flags: '' },
+        { value: 'logs', label: 'Compare the errors in the logs (a canary without requests passes)', flags: '' },
         { value: 'load', label: 'Also send GET requests to both versions', flags: '--load PATH' },
         { value: 'none', label: 'Only pod restarts and readiness', flags: '--without-metrics' },
       ])
@@ -78,6 +78,7 @@ const chooseSubstitute = async (cli: CliContext, why: string): Promise<Result<Co
   printDiscoveredValue(cli, 'Preset', `${LOGS_PRESET}. --without-metrics omits it`);
   const comment = 'No request metrics were found, so the errors in the logs are compared.';
   if (choice.value === 'logs') {
+    cli.run.log.warning('With logs alone, a broken version that gets no requests is promoted');
     const metrics = `${comment}\nTo also compare status codes and latency, add a path to request: \`load: /\`.`;
     return ok({ values: toPresetInput(LOGS_PRESET), comments: { metrics } });
   }
