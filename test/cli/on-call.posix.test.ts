@@ -67,10 +67,9 @@ test(
     const readJson = async (args: readonly string[], env = {}) =>
       JSON.parse((await laptop.run([...args, '-o', 'json'], env)).stdout);
 
-    expect(await laptop.run(['abort'])).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining('abort checkout -n shop'),
-    });
+    const abort = await laptop.run(['abort']);
+    expect(abort).toMatchObject({ code: 2, stderr: expect.stringContaining('abort checkout -n shop') });
+    expect(abort.stderr).not.toContain('rollback');
     expect((await readJson(['status'])).rollouts).toMatchObject([{ deployment: 'checkout', phase: 'paused' }]);
     expect((await readJson(['status', '-n', 'carts'])).rollouts).toEqual([]);
     expect((await readJson(['status'], { CI: 'true' })).rollouts).toEqual([]);

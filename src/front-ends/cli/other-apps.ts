@@ -1,7 +1,7 @@
 // In a repository with several apps, commands that only read cover all of them. The others act only on the app of the
 // default config file, so that a bare `abort` never stops another team's release.
 
-import type { RunOutcome, SearchScope } from '../../base/model/outcome.ts';
+import type { JobResult, RunOutcome, SearchScope } from '../../base/model/outcome.ts';
 import { describeOpenRolloutCount } from '../../releases/commands/status.ts';
 import { getOutcomeReason } from '../../report/result.ts';
 import type { RunIds } from '../bootstrap/compose.ts';
@@ -53,12 +53,27 @@ export const readStatusOfAllApps = async (
   return { ...execution, result: { ...execution.result, outcome } };
 };
 
-export const warnOfOtherOpenRollouts = async ({ run, programName, listOtherApps }: CliContext): Promise<void> => {
-  if (run.cancelSignal.aborted) return;
+/** Returns a message for each open rollout of another app, with the command that acts on it. */
+export const describeOtherOpenRollouts = async ({
+  run,
+  programName,
+  listOtherApps,
+}: CliContext): Promise<readonly string[]> => {
+  if (run.cancelSignal.aborted) return [];
   const { command } = run.inputs.values;
-  for (const { rollouts } of await readStatuses(await listOtherApps()))
-    for (const { namespace, deployment } of rollouts)
-      run.log.warning(
+  const statuses = await readStatuses(await listOtherApps());
+  return statuses
+    .flatMap(({ rollouts }) => rollouts)
+    .map(
+      ({ namespace, deployment }) =>
         `The rollout of ${namespace}/${deployment} was left alone. To ${command} it, run \`${programName} ${command} ${deployment} -n ${namespace}\``,
-      );
+    );
+};
+
+/** Replaces the advice of a `no-rollout` rejection, because its `rollback` would undo the release of the idle app. */
+export const withOtherRolloutsAsAdvice = (result: JobResult, messages: readonly string[]): JobResult => {
+  const { outcome } = result;
+  if (outcome.kind !== 'rejected' || messages.length === 0) return result;
+  const text = ['It has no rollout in progress', ...messages].join('. ');
+  return { ...result, outcome: { ...outcome, reason: { ...outcome.reason, text } } };
 };

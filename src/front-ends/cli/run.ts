@@ -15,7 +15,7 @@ import { executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.
 import { EXIT_CODES } from './exit-codes.ts';
 import { withInputValues } from './invocation.ts';
 import { createLiveView } from './live.ts';
-import { warnOfOtherOpenRollouts } from './other-apps.ts';
+import { describeOtherOpenRollouts, withOtherRolloutsAsAdvice } from './other-apps.ts';
 import { getCliExitCode } from './outcome-exit-code.ts';
 import { formatTerminalReport, isJsonOutput, printOutcome, saveFullReport } from './print.ts';
 import type { CliContext } from './subcommand.ts';
@@ -55,9 +55,11 @@ export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = genera
     announceRollbackSteps(cli, rollout);
     liveView.onRolloutUpdate(rollout);
   };
-  const { reporting, result, spec } = await executeActionOrCliCommand({ ...cli.run, onRolloutUpdate }, ids).finally(
-    liveView.stop,
-  );
+  const execution = await executeActionOrCliCommand({ ...cli.run, onRolloutUpdate }, ids).finally(liveView.stop);
+  const { reporting, spec } = execution;
+  let { result } = execution;
+  const isAppIdle = result.outcome.kind === 'rejected' && result.outcome.reason.code === 'no-rollout';
+  if (isAppIdle) result = withOtherRolloutsAsAdvice(result, await describeOtherOpenRollouts(cli));
   cli.terminal.showProgress('Sending the reports');
   const hasRun = reporting.journal.entries().length > 0;
   if (hasRun) cli.terminal.writeStderr('');
@@ -71,7 +73,7 @@ export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = genera
   await reporting.timeouts.withShortTimeouts(() =>
     reporting.reporterGroup.conclude(result.outcome, reporting.journal.entries(), result.failedPods),
   );
-  await warnOfOtherOpenRollouts(cli);
+  if (!isAppIdle) for (const message of await describeOtherOpenRollouts(cli)) cli.run.log.warning(message);
   // For the `abort` subcommand, an aborted rollout is a success.
   return getCliExitCode(result.outcome, spec?.command !== 'abort' && (spec?.failOnRollback ?? true));
 };
