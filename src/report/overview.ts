@@ -4,6 +4,7 @@ import { withRuleId } from '../base/findings/finding.ts';
 import { listMembers } from '../base/model/group.ts';
 import type { RolloutEntry, RunOutcome } from '../base/model/outcome.ts';
 import type { Rollout, Wait } from '../base/model/rollout.ts';
+import { hasStageFlag } from '../base/model/stages.ts';
 import { formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { findWaitDeadline, formatAllTrafficPhrase } from '../core/rollout/status.ts';
@@ -252,7 +253,7 @@ const getRolloutStatusIcon = (entry: RolloutEntry): string => {
     case 'left':
       return '🟠';
     default:
-      return rollout.control.waits.length > 0 ? '🟠' : '🟡';
+      return rollout.control.waits.length > 0 || describeRecheck(rollout) !== null ? '🟠' : '🟡';
   }
 };
 
@@ -287,8 +288,18 @@ export const describeRolloutPhase = (entry: RolloutEntry, now: Ms): InlineText =
   }
 };
 
+const describeRecheck = (rollout: Rollout): InlineText | null => {
+  const stage = listMembers(rollout).find((member) => hasStageFlag(member.stage, 'isRecheck'))?.stage;
+  if (stage === undefined) return null;
+  if (hasStageFlag(stage, 'awaitsReplacedPods')) return inlineText`waiting for new canary pods`;
+  if (hasStageFlag(stage, 'isControl')) return inlineText`comparing with a fresh pod of the old version`;
+  return inlineText`rechecking a finding at weight 0`;
+};
+
 const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
   const wait = findMostUrgentWait(rollout.control.waits);
+  const recheck = describeRecheck(rollout);
+  if (recheck !== null && wait?.kind !== 'paused') return recheck;
   switch (wait?.kind) {
     case 'paused':
       return inlineText`paused ${formatPausedBy(wait.by)}${formatDeadlineSuffix(rollout, now)}`;

@@ -186,7 +186,7 @@ export const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
 };
 
 const formatWaitDeadline = ({ at, outcome }: WaitDeadline, now: Ms): string =>
-  `waits until ${formatUtcTimeToMinute(at, now)} at most, then ${outcome}`;
+  `waits until ${formatUtcTimeToSecond(at, now)} at most, then ${outcome}`;
 
 /** The estimate of the remaining time would stand still during a wait, so the wait's deadline replaces it. */
 const describeTimeLeft = (rollout: Rollout, now: Ms): string => {
@@ -203,6 +203,8 @@ const describeTimeLeft = (rollout: Rollout, now: Ms): string => {
     .flatMap((member) => findWaitDeadline(member, now) ?? [])
     .toSorted((a, b) => a.at - b.at);
   if (deadline !== undefined) return `, ${formatWaitDeadline(deadline, now)}`;
+  // The steps do not advance during a recheck, which may end in a rollback at any moment.
+  if (listMembers(rollout).some(({ stage }) => hasStageFlag(stage, 'isRecheck'))) return '';
   const remainingMs = estimateRemainingRolloutMs(rollout);
   return remainingMs === null ? '' : `, at least ${formatDuration(remainingMs)} left`;
 };
