@@ -15,6 +15,7 @@ import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../base/m
 import { isStatusCodeOrClass, isStatusLabel } from '../base/promql/statuses.ts';
 import type { Ms } from '../base/util/units.ts';
 import {
+  areProbesHiddenByUsers,
   detectWhetherScrapesAreCounted,
   inferHiddenProbes,
   listPodIntervals,
@@ -117,7 +118,11 @@ export const withDetectedLabelsAndProbes = (
     selectProbesCountedAsRequests(visibleProbes, routeLabels, routes),
   );
   const hiddenProbes = inferHiddenProbes(usableHistory, { ...signals, probes }, routes, podProbes.filter(isHidden));
-  const signalsWithProbes = { ...signals, probes: [...probes, ...hiddenProbes] };
+  const signalsWithProbes: Signals = {
+    ...signals,
+    probes: [...probes, ...hiddenProbes],
+    ...(areProbesHiddenByUsers(usableHistory, { ...signals, probes }) && { areProbesAssumed: true }),
+  };
   const hasPaths = areRouteLabelsPaths(routeLabels);
   // OpenTelemetry's JavaScript SDK counts the scrapes of its exporter without a route.
   const areScrapesSeparable = hasPaths

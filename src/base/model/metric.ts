@@ -241,7 +241,7 @@ export const metricStateSchema = z.object({
   hasCounterDrop: flagSchema,
   /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */
   hasOverSubtracted: flagSchema,
-  /** The canary's requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
+  /** The canary's requests that were subtracted as scrapes or probes, without proof that the app counts those. */
   assumedScrapes: countSchema.exactOptional(),
   /** True if the new version lacks one of the latency bounds, so that some of its slow requests are not counted. */
   lacksLatencyBound: flagSchema,

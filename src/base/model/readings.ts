@@ -23,6 +23,8 @@ export interface ScrapeReading {
    */
   readonly failures: readonly number[];
   readonly counts: RouteCounts;
+  /** The successes that were subtracted as probes, although they may have been users. */
+  readonly assumedProbes?: number;
 }
 
 export const getRouteCount = (counts: RouteCounts, kind: string, route: string): number =>

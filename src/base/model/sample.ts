@@ -50,6 +50,8 @@ export type Sample = {
    * waiting for a scrape interval. Unset once the pods have failed to respond for several polls.
    */
   readonly hasDirectScrape?: true;
+  /** True if the pods answered a direct scrape, and had none of the metric's series. */
+  readonly isEmptyOnPods?: true;
   /** True if the series are sums of a large service's series, which a direct scrape of the pods cannot extend. */
   readonly isAggregated?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */

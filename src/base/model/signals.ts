@@ -50,6 +50,8 @@ export const signalsSchema = z.object({
   scrapeCounting: z.enum(['counted', 'not-counted', 'maybe']),
   /** True if `scrapeCounting` is `counted` only because the app was too busy for its history to show it. */
   areScrapesAssumed: flagSchema,
+  /** True if stable was too busy to show whether it counts the `probes` without a route. The canary can disprove it. */
+  areProbesAssumed: flagSchema,
   /**
    * Set if the app counts Prometheus's scrapes, and its pods are also scraped directly. `scrapeCounting` then says
    * whether it counts the direct scrapes too, which may use another port.

@@ -10,6 +10,7 @@ export { sumRequestCounts } from './service/overdispersion-estimate.ts';
 export { checkStableFailures } from './service/stable-failures.ts';
 export { checkTrafficIsSufficient, computeRequestRate } from './service/traffic-estimate.ts';
 export {
+  areProbesHiddenByUsers,
   detectWhetherScrapesAreCounted,
   selectProbesCountedByApp,
   withoutProbesInHistory,

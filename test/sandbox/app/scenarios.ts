@@ -214,6 +214,12 @@ export const EXPORTER_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('express/probe-503-while-starting', {
     ...{ exporter: 'express', listensEarly: true, startSeconds: 60, probeSeconds: 5, errorRate: 0.001, rps: 10 },
   }),
+  buildGoodRelease('express/probes-not-counted-10%-errors', {
+    exporter: 'express',
+    countsProbes: false,
+    rps: 5,
+    errorRate: 0.1,
+  }),
   buildGoodRelease('express/probes-not-counted-0.5rps', { exporter: 'express', countsProbes: false, rps: 0.5 }),
   buildBadRelease('root-probe/no-users', injectFault(matchEveryRequest, failWith500), {
     probePath: '/',

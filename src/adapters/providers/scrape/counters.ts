@@ -80,7 +80,7 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
           sumSelector === null
             ? null
             : collectSeries({ key: buildKey('sum'), toSeries: toCounterSeries }, sumSelector, readings);
-        if (buckets.value.length === 0) return createNoDataSample(query, 'empty');
+        if (buckets.value.length === 0) return { ...createNoDataSample(query, 'empty'), isEmptyOnPods: true };
         const sumsField = sums?.ok === true && sums.value.length > 0 ? { sums: sums.value } : {};
         return { metric, version, kind: 'buckets', buckets: buckets.value, ...sumsField };
       }
@@ -96,7 +96,7 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
         readings,
       );
       if (!failures.ok) return createInvalidMetricSample(query, failures.problem);
-      if (requests.value.length === 0) return createNoDataSample(query, 'empty');
+      if (requests.value.length === 0) return { ...createNoDataSample(query, 'empty'), isEmptyOnPods: true };
       return { metric, version, kind: 'counters', requests: requests.value, failures: failures.value };
     },
   };

@@ -9,7 +9,7 @@ import type { VersionRole } from '../../../base/util/units.ts';
 
 interface RequestCountInput {
   readonly spec: Pick<MetricSpec, 'kind'>;
-  readonly state: Pick<MetricState, 'step' | 'streams'>;
+  readonly state: Pick<MetricState, 'step' | 'streams' | 'assumedScrapes'>;
   readonly evidence: Evidence;
   readonly hasLowTraffic?: boolean;
 }
@@ -62,13 +62,15 @@ const describeMissingRolloutRequests = (
   { analysis: { minRequests } }: StepContext,
 ): string | null => {
   const { subject, reference } = evidence;
-  if (subject.requests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
-    return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
-  if (subject.requests < minRequests || reference.requests === 0)
-    return `only ${formatCount(subject.requests)} canary requests could be compared with stable in the whole rollout, and the analysis needs ${formatCount(minRequests)}`;
   const { failures, requests } = state.streams[0]?.total.canary ?? subject;
+  // The evidence includes requests that may have been probes, which must not stand in for users.
+  const comparedRequests = state.assumedScrapes === undefined ? subject.requests : Math.min(subject.requests, requests);
+  if (comparedRequests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
+    return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
+  if (comparedRequests < minRequests || reference.requests === 0)
+    return `only ${formatCount(comparedRequests)} canary requests could be compared with stable in the whole rollout, and the analysis needs ${formatCount(minRequests)}`;
   const failsAll =
-    subject.failures >= TOTAL_FAILURE_RATIO * subject.requests && 2 * reference.failures < reference.requests;
+    subject.failures >= TOTAL_FAILURE_RATIO * comparedRequests && 2 * reference.failures < reference.requests;
   return spec.kind === 'counted' && failsAll
     ? `canary ${formatRate(failures, requests)}, but stable had too few requests for a comparison`
     : null;

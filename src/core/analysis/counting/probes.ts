@@ -3,10 +3,11 @@
 
 import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
-import type { ScrapeReading } from '../../../base/model/readings.ts';
+import { type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { getHttpStatusClass, isResponseStatus } from '../../../base/promql/statuses.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { checkAssumedProbes, isGuessingProbes, withoutDisprovedAssumptions } from './assumed-probes.ts';
 import type { Cursors } from './increments.ts';
 
 /** The last round of the `checks` input. Each check sent one request to one pod. */
@@ -212,11 +213,18 @@ export const withoutProbeRequests = (
   let assumedScrapes = 0;
   if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null)
     return { readings, cursors, assumedScrapes };
-  const memory: PollMemory = { ...cursors };
-  const periodicSignals = withPrometheusScrapeAsProbe(signals);
+  const memory: PollMemory = { ...(version === 'canary' ? checkAssumedProbes(readings, cursors, signals) : cursors) };
+  const periodicSignals = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, memory));
   const userReadings = readings.map((reading) => {
-    const rest = subtractProbesAndScrapes(reading, memory, version, periodicSignals);
-    if (rest.requests < reading.requests && isGuessingScrapes(signals, memory)) assumedScrapes += 1;
+    let rest = subtractProbesAndScrapes(reading, memory, version, periodicSignals);
+    if (isGuessingProbes(signals, memory)) {
+      const assumedProbes =
+        reading.requests -
+        rest.requests -
+        (sumOverRoutes(reading.counts, FAILED_KEY) - sumOverRoutes(rest.counts, FAILED_KEY));
+      assumedScrapes += assumedProbes;
+      rest = { ...rest, assumedProbes };
+    } else if (rest.requests < reading.requests && isGuessingScrapes(signals, memory)) assumedScrapes += 1;
     return smokeRequests === undefined ? rest : subtractSmokeTestRequests(rest, memory, smokeRequests, signals);
   });
   return { readings: userReadings, cursors: memory, assumedScrapes };

@@ -111,6 +111,22 @@ export const selectProbesCountedByApp = (
       : [],
   );
 
+/** With this multiple of the probes' requests, the users alone would cover the probes in every window. */
+const BUSY_MULTIPLE_OF_PROBES = 3;
+
+/** True if the app has probes but no route labels, and the history cannot show whether it counts the probes. */
+export const areProbesHiddenByUsers = (history: Sample | null, signals: Signals): boolean => {
+  const probes = withoutStartupProbes(signals.probes).filter(({ route, isInferred }) => route === null && !isInferred);
+  if (probes.length === 0 || signals.routeLabels.length > 0) return false;
+  if (history === null) return true;
+  const probesPerMs = probes.reduce((sum, { intervalMs }) => sum + 1 / intervalMs, 0);
+  const windows = mergeIntervalsIntoWindows(listScrapeIntervalsForRoute(history, signals, null), IDLE_WINDOW_MS);
+  const quietWindows = windows.filter(
+    ({ requests, durationMs }) => requests < BUSY_MULTIPLE_OF_PROBES * probesPerMs * durationMs,
+  );
+  return quietWindows.length <= MIN_IDLE_WINDOW_SHARE * windows.length;
+};
+
 /**
  * Detects whether an app without route labels counts its metrics scrapes as requests. With only a few user requests per
  * scrape, the history cannot show this. Scrapes are then assumed not to be counted, because subtracting them could

@@ -121,8 +121,10 @@ const combinePrometheusAndScrapes = (
         const key = `${sample.version} ${sample.metric}`;
         const merge = mergers.get(key) ?? createSampleMerger();
         mergers.set(key, merge);
+        const scraped = findSampleForQuery(sample, scrapedSamples);
         return {
-          ...merge(sample, findSampleForQuery(sample, scrapedSamples), from),
+          ...merge(sample, scraped, from),
+          ...(scraped?.isEmptyOnPods && { isEmptyOnPods: true }),
           ...(hasDirectScrape && { hasDirectScrape }),
         };
       });
