@@ -76,8 +76,8 @@ export const buildLatencyRows = (
   const quantiles = [50, 99].flatMap((percentile) =>
     buildRow(`${title} p${percentile}`, (version) => formatLatencyQuantile(spec, counts[version], percentile / 100)),
   );
-  // A quantile within the first bucket says little, and a slowdown within one bucket shows only in the mean.
-  const needsMean = reason?.metric === spec.name || (quantiles[0]?.canary.startsWith('under') ?? true);
+  // A median that is known only by its bucket says little, and a slowdown within one bucket shows only in the mean.
+  const needsMean = reason?.metric === spec.name || !/^[\d.,]+ ms$/.test(quantiles[0]?.canary ?? '');
   if (!needsMean) return quantiles;
   return [...quantiles, ...buildRow(`${title}, mean`, (version) => formatMeanLatency(spec, counts[version]))];
 };
@@ -100,16 +100,17 @@ const buildMetricRows = (rollout: Rollout, name: string): readonly ComparisonRow
   return rows.length > 0 ? rows : buildLatestValueRows(rollout, name);
 };
 
+export const buildLoadRows = ({ checks: { load } }: Rollout): readonly ComparisonRow[] => {
+  if (load === undefined) return [];
+  const counts = sumLoadCounts(load, 'errors');
+  return buildRow(getMetricTitle([], formatLoadMetricName('errors')), (version) => formatCounts(counts[version]));
+};
+
 export const listComparisonRows = (rollout: Rollout): readonly ComparisonRow[] => {
   // The steps also have the checks of Flagger or Argo Rollouts.
   const metrics = [...listMetricColumns(rollout), ...rollout.record.steps.flatMap((step) => step.metrics)];
   const rows = [...new Set(metrics.map(({ name }) => name))].flatMap((name) => buildMetricRows(rollout, name));
-  if (rollout.checks.load !== undefined) {
-    const counts = sumLoadCounts(rollout.checks.load, 'errors');
-    const title = getMetricTitle([], formatLoadMetricName('errors'));
-    rows.push(...buildRow(title, (version) => formatCounts(counts[version])));
-  }
-  return rows.slice(0, MAX_ROWS_PER_DEPLOYMENT);
+  return [...rows.slice(0, MAX_ROWS_PER_DEPLOYMENT), ...buildLoadRows(rollout)];
 };
 
 /** Returns null if no metric has a value for the canary. */

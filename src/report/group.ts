@@ -51,7 +51,12 @@ const describeEndedMember = (member: Rollout, verb: string, members: readonly Ro
   const { reason } = member;
   if (members.some((other) => other.reason?.isReleaseWide)) return inlineText`⏹️ ${verb}, as the release failed`;
   if (reason?.deployment !== undefined) return inlineText`⏹️ ${verb} because of ${inlineCode(reason.deployment)}`;
-  return inlineText`${wasRolloutAborted(member) ? '⏹️' : '🔴'} ${verb}: ${inlineMessage(reason?.text ?? '', MAX_MESSAGE_LENGTH)}`;
+  const status = inlineText`${wasRolloutAborted(member) ? '⏹️' : '🔴'} ${verb}`;
+  // The rest of the report gives the reason of the one Deployment that it describes.
+  const isOnlyCause = members.every((other) => other === member || other.reason?.deployment !== undefined);
+  return isOnlyCause && members.every(({ phase }) => phase === 'rolled-back')
+    ? status
+    : inlineText`${status}: ${inlineMessage(reason?.text ?? '', MAX_MESSAGE_LENGTH)}`;
 };
 
 const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): InlineText => {

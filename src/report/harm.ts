@@ -77,6 +77,10 @@ const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
   mayHaveSubtractedUsers(metric) &&
   sumMatchingCounts(metric.counts?.canary ?? {}, (status) => status === '503' || status === '5xx') > 0;
 
+/** A dead pod counts nothing, and a router may not attribute its own 503s to a Service without endpoints. */
+const hasCanaryPodDied = ({ reason, analysis }: Rollout): boolean =>
+  reason?.code === 'canary-not-ready' || (analysis.pods?.canary.restarts ?? 0) > 0;
+
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   findDelayedErrorProvider(rollout.plan) !== null ||
   metric.hasCounterDrop === true ||
@@ -87,7 +91,7 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   (rollout.reason?.code === 'metric-no-data' && metric.total.canary.requests === 0) ||
   // Under Flagger or Argo Rollouts, each job counts from its own start.
   (rollout.plan.controller !== undefined && rollout.analysis.unanalysedPeriods.length > 0) ||
-  (rollout.analysis.pods?.canary.restarts ?? 0) > 0 ||
+  hasCanaryPodDied(rollout) ||
   (metric.scrapedUntil !== undefined && metric.scrapedUntil < getCanaryTrafficEnd(rollout)) ||
   // A router counts a hanging request only when its client gives up. If some clients gave up, more requests may still
   // hang uncounted.
@@ -147,6 +151,8 @@ const mayCountFailedProbes = ({ plan }: Rollout): boolean =>
 
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   const impact = describeCanaryImpact(rollout);
+  if (impact !== null && hasCanaryPodDied(rollout) && countCanaryRequestsAndFailures(rollout) !== null)
+    return inlineText`${impact} Requests that failed while a pod was down may be missing from the metrics.`;
   const hasControlFailedUsers = rollout.analysis.rechecks?.some(
     ({ control }) => control?.problem !== undefined && control.servedSince !== undefined,
   );
@@ -179,7 +185,7 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
   if (harm.mayLackFailures && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))
-    return inlineText`${boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${failures} of ${requests} counted requests failed`)} on the canary. The metric also counts failed probes, for example while a pod shuts down.`;
+    return inlineText`${boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${failures} of ${requests} counted requests failed`)} on the canary. The metric may also count failed probes, for example while a pod shuts down.`;
   const failedText = `${harm.mayLackFailures ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
   // The verdict has smaller counts of the same metric, so the sentence says how the two differ.
   const period = rollout.reason?.code === 'metric-failed' ? ', including those after the verdict' : '';

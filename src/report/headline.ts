@@ -293,7 +293,7 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
-  const caveats = `${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}${formatConcernsSuffix(listMembers(rollout))}`;
+  const caveats = `${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout) || formatLogsOnlySuffix(rollout)}${formatConcernsSuffix(listMembers(rollout))}`;
   switch (rollout.phase) {
     case 'promoted':
       return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${caveats}`;
@@ -328,6 +328,10 @@ export const formatNotAnalysedSuffix = (rollout: Rollout): string => {
     ? ' · not analysed: too little data'
     : '';
 };
+
+/** Quiet logs do not show that the canary had any requests. */
+const formatLogsOnlySuffix = ({ plan }: Rollout): string =>
+  plan.metrics.length === 0 && plan.load === undefined ? ' · only logs and pods were analysed' : '';
 
 const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
   'stable-degrades': "stable's errors rose with the weight",

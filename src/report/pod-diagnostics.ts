@@ -70,7 +70,7 @@ const buildPodHealthSection = (rollout: Rollout): ReportSection | null => {
 };
 
 const describePodHealthProblems = ({ analysis: { pods }, plan: { analysis }, reason }: Rollout): InlineText | null => {
-  if (pods === undefined || reason?.metric === PODS_METRIC_NAME) return null;
+  if (pods === undefined || reason?.metric === PODS_METRIC_NAME || reason?.code === 'canary-not-ready') return null;
   const name = boldText(inlineText`${PODS_METRIC_NAME}`);
   const verdict = analysis.podsMode === 'dry-run' ? findPodFailure(pods, analysis) : null;
   if (verdict !== null) return inlineText`Dry run: ${name} would have triggered a rollback: ${inlineMessage(verdict)}.`;

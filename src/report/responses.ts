@@ -224,6 +224,18 @@ const warnIfCanaryServedTooMany = (
     : inlineText`⚠️ The canary served ${formatServedVersusExpected(excess.answered, excess.due)}${excess.where}. A single client with a keep-alive connection may have caused the failures.`;
 };
 
+/** Below this share of the canary's requests, a wrong assumption about probes hardly changes its rates. */
+const MIN_NOTABLE_PROBE_SHARE = 0.25;
+
+const describeAssumedProbes = ({
+  spec,
+  metric: { assumedScrapes = 0, total },
+}: MetricWithCounts): InlineText | null => {
+  const isNotable = total.canary.failures > 0 && assumedScrapes >= MIN_NOTABLE_PROBE_SHARE * total.canary.requests;
+  if (spec.kind === 'measured' || !spec.signals?.areProbesAssumed || !isNotable) return null;
+  return inlineText`The canary's figures leave out ${formatCount(assumedScrapes)} successful requests as health probes and scrapes. If the app does not count those, its error rate was lower. In that case, add ${inlineCode('exclude-probes: false')} to the preset.`;
+};
+
 /** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */
 const findMetricWithCounts = ({ plan, analysis }: Rollout, kind: 'counted' | 'latency'): MetricWithCounts | null => {
   for (const spec of plan.metrics) {
@@ -249,6 +261,7 @@ export const buildOddResponsesSection = (rollout: Rollout): ReportSection | null
   const lines: (InlineText | null)[] = [];
   if (latency?.spec.kind === 'latency') lines.push(...listLatencyCaveats(rollout, latency.spec, latency.metric));
   if (errors !== null) {
+    lines.push(describeAssumedProbes(errors));
     const areRoutesAlreadyShown = rollout.phase === 'rolled-back' && rollout.reason?.metric === errors.spec.name;
     if (!areRoutesAlreadyShown) lines.push(buildWorstRoutesLine(errors.counts));
     lines.push(warnIfCanaryServedTooFew(rollout, errors.metric) ?? warnIfCanaryServedTooMany(rollout, errors.metric));

@@ -6,7 +6,7 @@ import type { Rollout, StepMetric, StepRecord } from '../../base/model/rollout.t
 import { formatRate, formatWeight } from '../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../base/util/units.ts';
 import { hasStepEndedUnanalysed } from '../../core/rollout/status.ts';
-import { buildLatencyRows } from '../../report/comparison.ts';
+import { buildLatencyRows, buildLoadRows } from '../../report/comparison.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { buildReportHeadline } from '../../report/headline.ts';
 import { toPlainText } from '../../report/inline.ts';
@@ -145,7 +145,13 @@ const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): read
   '',
   ...formatComparisonTable(
     getLatestStepRecord(rollout)?.endedAt == null ? 'THIS STEP' : 'LAST STEP',
-    [...listMetricColumns(rollout).flatMap(({ name }) => buildMetricRows(rollout, name)), ...buildPodRows(rollout)],
+    [
+      ...listMetricColumns(rollout).flatMap(({ name }) => buildMetricRows(rollout, name)),
+      ...buildLoadRows(rollout).map(({ title, canary, stable }) => ({
+        cells: [`${title}, all steps`, canary, stable],
+      })),
+      ...buildPodRows(rollout),
+    ],
     paint,
   ),
 ];

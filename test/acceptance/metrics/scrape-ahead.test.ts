@@ -69,7 +69,7 @@ describe('direct scraping of annotated pods, ahead of Prometheus', () => {
       );
       expect(listPodScrapes(shop)).toEqual([]);
       expect((await shop.release({ ...plan, metrics: '- preset: http' })).summary).toContain(
-        'For `http: failures`, `http: latency` the pods are also scraped directly every second, at `:9102/metrics`',
+        'For error rate, latency the pods are also scraped directly every second, at `:9102/metrics`',
       );
     }),
   );

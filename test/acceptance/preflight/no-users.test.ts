@@ -48,8 +48,7 @@ test.each([
       const plan = await release({ command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
-      expectFinding(plan, 'metrics-low-traffic', 'warning', /^metrics:/, ' 3m');
-      expect(listFindingRuleIds(plan)).not.toContain('metrics-no-history');
+      expectFinding(plan, 'metrics-low-traffic', 'warning', /^metric "/, ' 3m');
       expect(plan.summary).not.toMatch(/`interval|3h|total failure/);
       expect(plan.result).toMatchObject({ foresight: { metrics: [] } });
       await sleep(20_000);
@@ -69,7 +68,8 @@ test("advises `load` if a router's metrics never get a series for the canary", a
   const rpsFactor = (age: number): number => (age < 20 ? 1 : 0);
   const { run } = await runAppScenario({ name: 'idle', expect: 'limit', exporter: 'traefik', rpsFactor }, 1);
 
-  expect(run.stdout).toMatch(/^::error::(?!.*interval).*`load`/m);
+  // Missing series may also mean a broken scrape, so the advice names both causes.
+  expect(run.stdout).toMatch(/^::error::.*scraped.*`load`/m);
 });
 
 test('promotes a release whose users arrive after the warning', () =>

@@ -6,9 +6,13 @@ import { listCountedBounds, type RouteCounts, sumOverRoutes } from '../../../bas
 import { formatNumber } from '../../../base/util/format.ts';
 import { getMsPerHistogramUnit } from './slowdown.ts';
 
+/** Prometheus's default buckets are up to 2.5 times apart. Traefik's are 3 to 4 times apart. */
+const MAX_INTERPOLATED_BUCKET_RATIO = 2.6;
+
 /**
  * Interpolates a quantile as `histogram_quantile` does. In the first and last bucket only one end is known, so the
- * result is "under" or "over" that bound.
+ * result is "under" or "over" that bound. In a wide bucket, an estimate could be several times too high, so the result
+ * is the bucket's range.
  */
 const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: number): string => {
   const slowerRequests = (1 - rank) * sumOverRoutes(counts, REQUESTS_KEY);
@@ -20,6 +24,8 @@ const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: numb
   const [lower, upper] = index < 0 ? [bounds.at(-1), undefined] : [bounds[index - 1], bounds[index]];
   if (upper === undefined) return `over ${formatNumber(lower?.bound ?? 0, 'ms')}`;
   if (lower === undefined) return `under ${formatNumber(upper.bound, 'ms')}`;
+  if (upper.bound > MAX_INTERPOLATED_BUCKET_RATIO * lower.bound)
+    return `${formatNumber(lower.bound, '')}–${formatNumber(upper.bound, 'ms')}`;
   const fraction = (lower.above - slowerRequests) / (lower.above - upper.above);
   return formatNumber(Number((lower.bound + fraction * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
 };

@@ -22,7 +22,7 @@ export const describeControlResult = ({ symptom, pods, canary, measured }: Contr
 export type AfterControl = 'repeat' | 'recheck' | 'roll-back';
 
 const describeConclusion = ({ outcome }: Recheck, { symptom }: Control, next: AfterControl): string => {
-  if (next === 'recheck') return 'A recheck at weight 0 follows';
+  if (next === 'recheck') return 'That does not clear the new version';
   if (outcome !== 'continued')
     return 'The step is repeated with new canary pods, in case a pod or its node was the cause';
   return symptom === 'missing-responses'

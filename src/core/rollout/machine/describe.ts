@@ -169,7 +169,8 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
       return [createLogEntry(before, event.now, text)];
     }
   }
-  if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
+  // A job that takes over may start in the middle of a rollback.
+  if ((before.phase !== 'rolling-back' || event.kind === 'started') && after.phase === 'rolling-back') {
     // The run's one error is its outcome, which follows the cleanup.
     const level = isAbortReason(after.reason) ? 'info' : 'warning';
     return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, level)];

@@ -22,7 +22,8 @@ export const createProgressLogger = (
   log: (entry: JournalEntry) => void,
   startedAt: Ms,
 ): ((before: Rollout, event: RolloutEvent, after: Rollout, recorded?: Rollout) => void) => {
-  let lastShown = { at: startedAt, text: '' };
+  let lastShownAt = startedAt;
+  let lastTexts: readonly string[] = [];
   let announcedStageSince: Ms | null = null;
   const warnedAt = new Map<string, Ms>();
   const isRepeatedWarning = ({ level, text, at }: JournalEntry): boolean => {
@@ -33,17 +34,18 @@ export const createProgressLogger = (
     return false;
   };
   const writeLogEntry = (entry: JournalEntry): void => {
-    if (entry.level !== 'debug') lastShown = entry;
+    if (entry.level !== 'debug') lastShownAt = entry.at;
     log(entry);
   };
   return (before, event, after, recorded) => {
-    for (const entry of buildEventLogEntries(before, event, after, recorded)) {
-      // After a takeover, handling a pending command may already have logged the first stage, so the same line is
-      // skipped.
-      if (event.kind === 'started' && entry.text === lastShown.text) continue;
+    const entries = buildEventLogEntries(before, event, after, recorded);
+    for (const entry of entries) {
+      // After a takeover, handling a pending command may already have logged the same lines.
+      if (event.kind === 'started' && lastTexts.includes(entry.text)) continue;
       // The reply to a command is never suppressed as a repeat.
       writeLogEntry(event.kind !== 'commanded' && isRepeatedWarning(entry) ? { ...entry, level: 'debug' } : entry);
     }
+    if (entries.length > 0) lastTexts = entries.map(({ text }) => text);
     const isStepEnding =
       hasStageFlag(after.stage, 'holdsStep') && isAwaitingEndOfStepData(after) && after.control.waits.length === 0;
     // A step that is held beyond its interval gets one early heartbeat, which says when the hold ends.
@@ -52,7 +54,7 @@ export const createProgressLogger = (
       after.control.waits.some(({ kind }) => kind === 'evidence') &&
       isWaitNoticeable(after, event.now);
     if (isNewHold) announcedStageSince = after.stage.since;
-    if (isNewHold || event.now - lastShown.at >= HEARTBEAT_INTERVAL_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
+    if (isNewHold || event.now - lastShownAt >= HEARTBEAT_INTERVAL_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
       writeLogEntry(buildHeartbeatEntry(after, event.now));
   };
 };
