@@ -78,7 +78,7 @@ const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
   sumMatchingCounts(metric.counts?.canary ?? {}, (status) => status === '503' || status === '5xx') > 0;
 
 /** A dead pod counts nothing, and a router may not attribute its own 503s to a Service without endpoints. */
-const hasCanaryPodDied = ({ reason, analysis }: Rollout): boolean =>
+const mayCanaryHaveLostPods = ({ reason, analysis }: Rollout): boolean =>
   reason?.code === 'canary-not-ready' || (analysis.pods?.canary.restarts ?? 0) > 0;
 
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
@@ -91,7 +91,7 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   (rollout.reason?.code === 'metric-no-data' && metric.total.canary.requests === 0) ||
   // Under Flagger or Argo Rollouts, each job counts from its own start.
   (rollout.plan.controller !== undefined && rollout.analysis.unanalysedPeriods.length > 0) ||
-  hasCanaryPodDied(rollout) ||
+  mayCanaryHaveLostPods(rollout) ||
   (metric.scrapedUntil !== undefined && metric.scrapedUntil < getCanaryTrafficEnd(rollout)) ||
   // A router counts a hanging request only when its client gives up. If some clients gave up, more requests may still
   // hang uncounted.
@@ -150,9 +150,9 @@ const mayCountFailedProbes = ({ plan }: Rollout): boolean =>
   plan.metrics.some((spec) => spec.kind === 'counted' && (spec.signals?.probes.length ?? 0) > 0);
 
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
-  const impact = describeCanaryImpact(rollout);
-  if (impact !== null && hasCanaryPodDied(rollout) && countCanaryRequestsAndFailures(rollout) !== null)
-    return inlineText`${impact} Requests that failed while a pod was down may be missing from the metrics.`;
+  let impact = describeCanaryImpact(rollout);
+  if (impact !== null && mayCanaryHaveLostPods(rollout) && countCanaryRequestsAndFailures(rollout) !== null)
+    impact = inlineText`${impact} Requests that reached no ready pod may be missing from the metrics.`;
   const hasControlFailedUsers = rollout.analysis.rechecks?.some(
     ({ control }) => control?.problem !== undefined && control.servedSince !== undefined,
   );

@@ -331,7 +331,7 @@ export const formatNotAnalysedSuffix = (rollout: Rollout): string => {
 
 /** Quiet logs do not show that the canary had any requests. */
 const formatLogsOnlySuffix = ({ plan }: Rollout): string =>
-  plan.metrics.length === 0 && plan.load === undefined ? ' · only logs and pods were analysed' : '';
+  plan.metrics.length === 0 && plan.load === undefined ? ' · no request metrics, only logs' : '';
 
 const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
   'stable-degrades': "stable's errors rose with the weight",

@@ -261,7 +261,7 @@ export const buildOddResponsesSection = (rollout: Rollout): ReportSection | null
   const lines: (InlineText | null)[] = [];
   if (latency?.spec.kind === 'latency') lines.push(...listLatencyCaveats(rollout, latency.spec, latency.metric));
   if (errors !== null) {
-    lines.push(describeAssumedProbes(errors));
+    if (!isPromotedOrPassed(rollout.phase)) lines.push(describeAssumedProbes(errors));
     const areRoutesAlreadyShown = rollout.phase === 'rolled-back' && rollout.reason?.metric === errors.spec.name;
     if (!areRoutesAlreadyShown) lines.push(buildWorstRoutesLine(errors.counts));
     lines.push(warnIfCanaryServedTooFew(rollout, errors.metric) ?? warnIfCanaryServedTooMany(rollout, errors.metric));

@@ -11,9 +11,13 @@ const expectNoInjection = (release: ReleaseRun, texts: readonly string[]): void 
   for (const text of texts) {
     const rendered = stripFencedBlocks(text).replace(/<code>.*?<\/code>|`[^`\n]*`/g, '');
     expect(rendered).not.toMatch(/<img|@everyone/);
-    const rows = rendered.split('\n').filter((line) => line.startsWith('| '));
-    const cells = rows.map((row) => row.split('|').length);
-    expect(new Set(cells).size).toBeLessThanOrEqual(2);
+    for (const table of rendered.match(/(?:^\| .*\n?)+/gm) ?? []) {
+      const cellCounts = table
+        .trimEnd()
+        .split('\n')
+        .map((row) => row.split('|').length);
+      expect(new Set(cellCounts).size).toBe(1);
+    }
   }
   expect(release.stdout.split('\n').filter((line) => /^\s*(::error::d|##\[error\]e)/.test(line))).toEqual([]);
   expect(release.annotations.filter(({ message }) => /^d\b|^e\b/.test(message))).toEqual([]);

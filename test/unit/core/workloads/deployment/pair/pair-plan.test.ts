@@ -208,7 +208,7 @@ describe("readiness of the user's canary Deployment", () => {
     [
       'the old pods are gone',
       buildPairDeployment('app:2', { status: { replicas: 3 } }),
-      '1 pods of the old ReplicaSet to terminate',
+      '1 pod of the old ReplicaSet to terminate',
     ],
     ['the new pods are ready', buildPairDeployment('app:2', { status: { readyReplicas: 1 } }), '1 of 2 pods ready'],
   ])("waits for the user's canary Deployment until %s", (_description, pair, waitingFor) => {
@@ -300,7 +300,7 @@ describe("restoring the user's canary Deployment", () => {
   test('finishes restoring the canary Deployment once its replicas, image and pods are back', () => {
     expect(getPairProgress(grown, giveBackOriginal)).toMatchObject({
       kind: 'pending',
-      waitingFor: expect.stringContaining('scaled back to 2 replicas'),
+      waitingFor: expect.stringContaining('scaled back to 2 pods'),
     });
     expect(getPairProgress(NEW_PAIR, giveBackOriginal)).toMatchObject({
       kind: 'pending',
