@@ -76,7 +76,12 @@ const selectProbesCountedAsRequests = (
       .map(({ path, intervalMs, isStartup }) => ({ route: path, intervalMs, isStartup }));
   return routes.some(isHealthRoute)
     ? []
-    : podProbes.map(({ intervalMs, isStartup }) => ({ route: null, intervalMs, isStartup }));
+    : podProbes.map(({ intervalMs, isStartup, isDelayed }) => ({
+        route: null,
+        intervalMs,
+        isStartup,
+        ...(isDelayed && { isDelayed }),
+      }));
 };
 
 /**
@@ -118,10 +123,14 @@ export const withDetectedLabelsAndProbes = (
     selectProbesCountedAsRequests(visibleProbes, routeLabels, routes),
   );
   const hiddenProbes = inferHiddenProbes(usableHistory, { ...signals, probes }, routes, podProbes.filter(isHidden));
+  const areProbesAssumed = areProbesHiddenByUsers(usableHistory, { ...signals, probes });
+  const readinessPath = visibleProbes.find(({ isReadiness }) => isReadiness)?.path;
+  const hasOnlyReadinessPath = hiddenProbes.length === 0 && visibleProbes.every(({ path }) => path === readinessPath);
   const signalsWithProbes: Signals = {
     ...signals,
     probes: [...probes, ...hiddenProbes],
-    ...(areProbesHiddenByUsers(usableHistory, { ...signals, probes }) && { areProbesAssumed: true }),
+    ...(areProbesAssumed && { areProbesAssumed }),
+    ...(areProbesAssumed && hasOnlyReadinessPath && { hasOnlyReadinessPath }),
   };
   const hasPaths = areRouteLabelsPaths(routeLabels);
   // OpenTelemetry's JavaScript SDK counts the scrapes of its exporter without a route.

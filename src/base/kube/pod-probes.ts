@@ -13,6 +13,9 @@ export interface PodProbe {
   readonly path: string | null;
   readonly intervalMs: Ms;
   readonly isStartup: boolean;
+  readonly isReadiness?: true;
+  /** True if its `initialDelaySeconds` is longer than the readiness probe's. */
+  readonly isDelayed?: true;
 }
 
 /**
@@ -44,6 +47,10 @@ export const listPodProbes = (pod: KubeObject): readonly PodProbe[] => {
         path: path?.replace(/\?.*/s, '') ?? null,
         intervalMs: (probe.periodSeconds || DEFAULT_PERIOD_SECONDS) * 1000,
         isStartup: kind === 'startupProbe',
+        ...(kind === 'readinessProbe' && { isReadiness: true }),
+        ...((probe.initialDelaySeconds ?? 0) > (container.readinessProbe?.initialDelaySeconds ?? 0) && {
+          isDelayed: true,
+        }),
       });
     }
   }

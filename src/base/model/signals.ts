@@ -18,6 +18,8 @@ const countedProbeSchema = z.object({
   intervalMs: pollIntervalSchema,
   /** True for a startup probe, which stops once the pod has started. */
   isStartup: z.boolean(),
+  /** True if the probe may not have begun when the pod becomes ready. */
+  isDelayed: flagSchema,
   /** True if only stable's history, and not the pod template, shows that the probe sends this request. */
   isInferred: z.boolean().exactOptional(),
 });
@@ -52,6 +54,8 @@ export const signalsSchema = z.object({
   areScrapesAssumed: flagSchema,
   /** True if stable was too busy to show whether it counts the `probes` without a route. The canary can disprove it. */
   areProbesAssumed: flagSchema,
+  /** With `areProbesAssumed`, true if the app has a readiness probe, and all its probes request that same path. */
+  hasOnlyReadinessPath: flagSchema,
   /**
    * Set if the app counts Prometheus's scrapes, and its pods are also scraped directly. `scrapeCounting` then says
    * whether it counts the direct scrapes too, which may use another port.

@@ -214,6 +214,11 @@ export const EXPORTER_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('express/probe-503-while-starting', {
     ...{ exporter: 'express', listensEarly: true, startSeconds: 60, probeSeconds: 5, errorRate: 0.001, rps: 10 },
   }),
+  buildBadRelease(
+    'express/10%-more-errors-5rps',
+    (_response, { isNew, random }) => (isNew && random() < 0.1 ? { code: 500, harmed: true } : null),
+    { exporter: 'express', rps: 5, errorRate: 0.1 },
+  ),
   buildGoodRelease('express/probes-not-counted-10%-errors', {
     exporter: 'express',
     countsProbes: false,

@@ -106,14 +106,18 @@ export const compareCanaryAndStableScrapes = (
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
   // Without a history, the service may have so few users that probes would hide their failures in every step.
   const hasHistory = getMetricCalibration(rollout.plan.analysis, spec.name).history !== null;
-  const testedReadings = scraped[subject].readings.map((reading) =>
-    hasHistory ? withAssumedProbesAsUsers(reading, spec.kind) : reading,
+  const toComparedReading = (reading: ScrapeReading): ScrapeReading =>
+    hasHistory ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
+  const { podAges, agedReadings } = trackPodAges(
+    rollout,
+    metric,
+    scraped[subject].readings.map(toComparedReading),
+    now,
   );
-  const { podAges, agedReadings } = trackPodAges(rollout, metric, testedReadings, now);
   const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
   const sickPod = subject === 'canary' ? withSickPod.sickPod : undefined;
   const allReferenceReadings = readings[getOtherVersion(subject)];
-  const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name);
+  const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name).map(toComparedReading);
   const podHistory = updatePodHistory(spec, withSickPod, agedReadings, referenceReadings);
   const subjectReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
   const stepIndex = getEvidenceStepIndex(rollout, subject);

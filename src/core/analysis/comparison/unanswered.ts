@@ -184,12 +184,9 @@ const findKnownRoutedShare = ({ plan, analysis: { rechecks = [] } }: Rollout): n
  * Direct scrapes see a new pod before its first probes, so up to two of its users are subtracted for each probe, and
  * for Prometheus's scrape. With little traffic, that alone would look like a shortfall.
  */
-const countUsersMistakenForProbes = ({ plan, step }: Rollout, { name, assumedScrapes = 0 }: MetricState): number => {
+const countUsersMistakenForProbes = ({ plan, step }: Rollout, { name }: MetricState): number => {
   const spec = plan.metrics.find((metric) => metric.name === name);
   const signals = spec?.kind === 'counted' ? spec.signals : undefined;
-  // If the app does not count its probes after all, every subtracted request was a user's.
-  if (signals?.areProbesAssumed && signals.directScrape === undefined && signals.scrapeCounting !== 'maybe')
-    return assumedScrapes;
   if (signals === undefined || (signals.directScrape === undefined && signals.scrapeCounting !== 'maybe')) return 0;
   return 2 * (signals.probes.length + 1) * (plan.steps[step]?.canaryReplicas ?? 1);
 };

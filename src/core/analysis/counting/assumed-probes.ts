@@ -1,41 +1,81 @@
 // A busy app without route labels does not show whether it counts its health probes, so they are subtracted. If it does
 // not count them, that removes the canary's few successes and inflates its error rate. The canary has so little traffic
-// that it can often disprove the assumption. Until it does, the comparison gives it the benefit of the doubt.
+// that it can often disprove the assumption. Until then, the comparison gives the canary the benefit of the doubt.
 
 import { REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import type { Sample } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { getMetricCalibration } from '../comparison/verdict.ts';
+import { listPodIntervals } from '../service/history.ts';
 import type { Cursors } from './increments.ts';
 
 const DISPROVED_KEY = 'probes-not-counted';
+
+/** A ready pod has answered its readiness probe, so it would have a series if the app counted that probe. */
+const lacksSeriesAlthoughReady = (cursors: Cursors, { hasOnlyReadinessPath }: Signals, canary: Sample): boolean =>
+  hasOnlyReadinessPath === true &&
+  canary.isEmptyOnPods === true &&
+  // A pod that had series and lost them has restarted.
+  !Object.keys(cursors).some((key) => key.startsWith('pod|canary|'));
+
 /** The kubelet may be late by this share of a probe's period. */
 const PROBE_DELAY_SHARE = 0.2;
 
-export const withProbesDisproved = (cursors: Cursors, at: Ms): Cursors => ({ [DISPROVED_KEY]: [at, 0], ...cursors });
+/**
+ * True if the canary counted fewer requests than its probes sent. Probes pause while a pod starts or terminates, so only
+ * a single pod counts, during a step that it was ready for. Without a history, the service may have no users, and a
+ * mistake would let the probes pass for users.
+ */
+const hasFewerRequestsThanProbes = (
+  { plan, stage, observation }: Rollout,
+  { probes }: Signals,
+  canary: Sample,
+): boolean => {
+  const { verifiedAt } = stage;
+  if (!hasStageFlag(stage, 'holdsStep') || verifiedAt === null || observation?.canary?.replicas !== 1) return false;
+  if (getMetricCalibration(plan.analysis, canary.metric).history === null) return false;
+  const intervals = listPodIntervals(canary, null).filter(({ from }) => from >= verifiedAt);
+  if (new Set(intervals.map(({ pod }) => pod)).size !== 1) return false;
+  const runningProbes = probes.filter(({ isStartup, isDelayed }) => !isStartup && !isDelayed);
+  const countDueProbes = (ms: Ms): number =>
+    runningProbes.reduce(
+      (sum, { intervalMs }) => sum + Math.max(0, Math.floor(ms / intervalMs - PROBE_DELAY_SHARE)),
+      0,
+    );
+  for (const index of intervals.keys()) {
+    let [requests, durationMs] = [0, 0];
+    for (const interval of intervals.slice(index)) {
+      requests += interval.requests;
+      durationMs += interval.to - interval.from;
+      if (requests < countDueProbes(durationMs)) return true;
+    }
+  }
+  return false;
+};
+
+/** Records in the cursors if the canary's sample shows that the app does not count its probes. */
+export const checkAssumedProbes = (
+  rollout: Rollout,
+  cursors: Cursors,
+  signals: Signals | undefined,
+  canary: Sample | undefined,
+): Cursors => {
+  if (signals === undefined || canary === undefined || !isGuessingProbes(signals, cursors)) return cursors;
+  const { observation, stage, analysis } = rollout;
+  const { restarts = 0, readinessFailures = 0 } = analysis.pods?.canary ?? {};
+  const isReady = hasStageFlag(stage, 'needsReadyCanary') && (observation?.canary?.ready ?? 0) > 0;
+  if (!isReady || restarts + readinessFailures > 0) return cursors;
+  const isDisproved =
+    lacksSeriesAlthoughReady(cursors, signals, canary) || hasFewerRequestsThanProbes(rollout, signals, canary);
+  return isDisproved ? { ...cursors, [DISPROVED_KEY]: [stage.since, 0] } : cursors;
+};
 
 export const isGuessingProbes = ({ areProbesAssumed }: Signals, cursors: Cursors): boolean =>
   areProbesAssumed === true && cursors[DISPROVED_KEY] === undefined;
-
-/** Disproves the assumption if a canary pod has counted fewer requests than its probes alone would have sent. */
-export const checkAssumedProbes = (readings: readonly ScrapeReading[], cursors: Cursors, signals: Signals): Cursors => {
-  if (!isGuessingProbes(signals, cursors)) return cursors;
-  const probes = signals.probes.filter(({ route, isStartup }) => route === null && !isStartup);
-  const updated = { ...cursors };
-  for (const { pod, to, requests } of readings) {
-    // Direct scrapes are too frequent for each to contain a probe, so they are added up until one is due.
-    const key = `probe-window|${pod}`;
-    const window = updated[key];
-    const [from, counted] = window === undefined ? [to, 0] : [window[0], window[1] + requests];
-    const due = probes.reduce(
-      (sum, { intervalMs }) => sum + Math.max(0, Math.floor((to - from) / intervalMs - PROBE_DELAY_SHARE)),
-      0,
-    );
-    if (counted < due) return withProbesDisproved(updated, to);
-    updated[key] = due === 0 ? [from, counted] : [to, 0];
-  }
-  return updated;
-};
 
 /** An app that leaves its probes out of its metrics is not assumed to count its scrapes either. */
 export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors): Signals => {

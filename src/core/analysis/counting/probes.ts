@@ -7,7 +7,7 @@ import { type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { getHttpStatusClass, isResponseStatus } from '../../../base/promql/statuses.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { checkAssumedProbes, isGuessingProbes, withoutDisprovedAssumptions } from './assumed-probes.ts';
+import { isGuessingProbes, withoutDisprovedAssumptions } from './assumed-probes.ts';
 import type { Cursors } from './increments.ts';
 
 /** The last round of the `checks` input. Each check sent one request to one pod. */
@@ -213,7 +213,7 @@ export const withoutProbeRequests = (
   let assumedScrapes = 0;
   if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null)
     return { readings, cursors, assumedScrapes };
-  const memory: PollMemory = { ...(version === 'canary' ? checkAssumedProbes(readings, cursors, signals) : cursors) };
+  const memory: PollMemory = { ...cursors };
   const periodicSignals = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, memory));
   const userReadings = readings.map((reading) => {
     let rest = subtractProbesAndScrapes(reading, memory, version, periodicSignals);

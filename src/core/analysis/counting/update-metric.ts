@@ -26,7 +26,7 @@ import {
   type PodScrapeCounts,
   recordFailureBurstsOfTestedVersion,
 } from '../service/overdispersion.ts';
-import { withProbesDisproved } from './assumed-probes.ts';
+import { checkAssumedProbes } from './assumed-probes.ts';
 import { type CountingOptions, countVersionRequests, type PollCounts, sumScrapedCounts } from './counting.ts';
 import { countScrapesPerPod } from './direct-scrape.ts';
 import { closeUncountedGap } from './gap.ts';
@@ -78,15 +78,10 @@ export const updateCounterMetric = (
   const current =
     before.versionUnderTest === versionUnderTest ? baseState : { ...withoutEvidence(before), versionUnderTest };
   const step = getEvidenceStepIndex(rollout, versionUnderTest);
-  // A canary pod has been probed before it gets traffic, so it would have a series if the app counted probes.
-  const disprovesProbes =
-    spec.signals?.areProbesAssumed &&
-    getSample('canary')?.isEmptyOnPods &&
-    hasStageFlag(rollout.stage, 'needsReadyCanary');
   const metric = {
     ...current,
     streams: current.streams.map((stream) => markStepStartInTotals(stream, step)),
-    cursors: disprovesProbes ? withProbesDisproved(current.cursors, now) : current.cursors,
+    cursors: checkAssumedProbes(rollout, current.cursors, spec.signals, getSample('canary')),
   };
   const poll = {
     spec,

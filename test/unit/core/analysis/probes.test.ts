@@ -76,15 +76,6 @@ describe('subtraction of probe requests without a path label', () => {
     ).toEqual([0, 0, 0, 1, 2]);
   });
 
-  test('stops subtracting assumed probes once the canary has counted fewer requests than they send', () => {
-    const options = { signals: { ...SIGNALS, areProbesAssumed: true } };
-    const countUsers = (counts: readonly number[]) =>
-      countUserRequests(buildReadings(counts.map((count) => [count])), options).map(([requests]) => requests);
-
-    expect(countUsers([3, 0, 4, 2])).toEqual([3, 0, 4, 2]);
-    expect(countUsers([2, 1, 2, 1])).toEqual([0, 0, 0, 0]);
-  });
-
   test('takes gRPC probes from the successful calls only', () => {
     const counts = { 'requests ': 6, 'OK ': 1, 'PermissionDenied ': 5 };
     const scrape = { pod: 'c', from: 0, to: 30_000, requests: 6, failures: [0], counts };
@@ -181,7 +172,7 @@ test('lists only the probes that send an HTTP request to the pod', () => {
   expect(
     listPodProbes({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers: [container] } }),
   ).toEqual([
-    { container: 'app', path: '/ready', intervalMs: 5_000, isStartup: false },
+    { container: 'app', path: '/ready', intervalMs: 5_000, isStartup: false, isReadiness: true },
     { container: 'app', path: '/up', intervalMs: 10_000, isStartup: true },
   ]);
 });

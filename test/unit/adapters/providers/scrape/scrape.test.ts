@@ -327,7 +327,7 @@ describe('missing scrape data', () => {
         SCRAPE_START_TIME,
         scrapeSignal,
       ),
-    ).toEqual([noData]);
+    ).toEqual([{ ...noData, isEmptyOnPods: true }]);
     expect(
       await source.readHistory(
         [buildPodCounterQuery(), POD_MEASURED_QUERY],

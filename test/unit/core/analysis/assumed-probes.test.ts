@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest';
+import type { Rollout } from '../../../../src/base/model/rollout.ts';
+import type { Sample } from '../../../../src/base/model/sample.ts';
+import type { Signals } from '../../../../src/base/model/signals.ts';
+import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
+import { checkAssumedProbes, isGuessingProbes } from '../../../../src/core/analysis/counting/assumed-probes.ts';
+import { findFirstSimulatedState } from '../rollout/machine/observing.ts';
+
+const PROBE = { route: null, intervalMs: 5_000, isStartup: false };
+const SIGNALS: Signals = {
+  ...{ disabledChecks: [], statusLabel: 'code', podLabel: 'pod', routeLabels: [], busiestRoutes: [] },
+  ...{ scrapeCounting: 'not-counted', baselineFailureRatios: [], probes: [PROBE, PROBE], areProbesAssumed: true },
+};
+const HISTORY = { requestsPerSecond: 5, failureRatio: 0, durationMs: 900_000 };
+const holding = findFirstSimulatedState(({ stage }) => stage.name === 'bake' && stage.verifiedAt !== null);
+
+interface Situation {
+  readonly signals?: Partial<Signals>;
+  readonly canary?: { readonly replicas?: number; readonly ready?: number };
+  readonly hasHistory?: boolean;
+}
+
+const isDisprovedBy = (sample: Sample, { signals: changes, canary, hasHistory = true }: Situation): boolean => {
+  const { plan, observation } = holding;
+  if (observation?.canary == null) throw new Error('no canary was seen');
+  const errors = { ...getMetricCalibration(plan.analysis, 'errors'), history: hasHistory ? HISTORY : null };
+  const rollout: Rollout = {
+    ...holding,
+    plan: { ...plan, analysis: { ...plan.analysis, calibrations: { errors } } },
+    observation: { ...observation, canary: { ...observation.canary, replicas: 1, ready: 1, ...canary } },
+  };
+  const signals = { ...SIGNALS, ...changes };
+  return !isGuessingProbes(signals, checkAssumedProbes(rollout, {}, signals, sample));
+};
+
+test.each<[string, number, Situation, boolean]>([
+  ['fewer requests than probes', 3, {}, true],
+  ['as many requests as probes', 6, {}, false],
+  ['a liveness probe that has not begun', 3, { signals: { probes: [PROBE, { ...PROBE, isDelayed: true }] } }, false],
+  ['a second pod that may be starting', 3, { canary: { replicas: 2 } }, false],
+  ['no history, and so perhaps no users', 3, { hasHistory: false }, false],
+])('decides from its counts whether a canary with %s counts probes', (_name, perScrape, situation, isDisproved) => {
+  const points = [0, 1, 2].map(
+    (index) => [(holding.stage.verifiedAt ?? 0) + 15_000 * index, perScrape * index] as const,
+  );
+  const requests = [{ id: 'a', pod: 'canary-1', points }];
+
+  expect(
+    isDisprovedBy({ metric: 'errors', version: 'canary', kind: 'counters', requests, failures: [] }, situation),
+  ).toBe(isDisproved);
+});
+
+test('takes missing series as proof only from a direct scrape of a pod that has answered its readiness probe', () => {
+  const stored = { metric: 'errors', version: 'canary', kind: 'no-data', why: 'empty' } as const;
+  const scraped = { ...stored, isEmptyOnPods: true } as const;
+  const signals = { hasOnlyReadinessPath: true } as const;
+
+  expect(isDisprovedBy(scraped, { signals })).toBe(true);
+  expect(isDisprovedBy(stored, { signals })).toBe(false);
+  expect(isDisprovedBy(scraped, {})).toBe(false);
+  expect(isDisprovedBy(scraped, { signals, canary: { ready: 0 } })).toBe(false);
+});
