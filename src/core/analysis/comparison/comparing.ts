@@ -10,7 +10,7 @@ import { hasStageFlag } from '../../../base/model/stages.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
-import { withAssumedProbesAsUsers } from '../counting/assumed-probes.ts';
+import { mayUsersHaveBeenSubtracted, withAssumedProbesAsUsers } from '../counting/assumed-probes.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
 import { getVersionUnderTest, NO_REQUEST_COUNTS } from '../counting/metric-state.ts';
 import { getLastRecheckEnd, getRecheckDurationMs } from '../recheck/doubt.ts';
@@ -104,10 +104,9 @@ export const compareCanaryAndStableScrapes = (
   const mergeReadings = (version: VersionRole): readonly ScrapeReading[] =>
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
-  // Without a history, the service may have so few users that probes would hide their failures in every step.
-  const hasHistory = getMetricCalibration(rollout.plan.analysis, spec.name).history !== null;
+  const isInDoubt = spec.signals?.areProbesAssumed && mayUsersHaveBeenSubtracted(rollout, spec.name);
   const toComparedReading = (reading: ScrapeReading): ScrapeReading =>
-    hasHistory ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
+    isInDoubt ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
   const { podAges, agedReadings } = trackPodAges(
     rollout,
     metric,

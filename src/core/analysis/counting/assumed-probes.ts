@@ -9,6 +9,7 @@ import type { Sample } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { countExpectedRequests } from '../comparison/unanswered.ts';
 import { getMetricCalibration } from '../comparison/verdict.ts';
 import { listPodIntervals } from '../service/history.ts';
 import type { Cursors } from './increments.ts';
@@ -84,6 +85,23 @@ export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors):
   if (!signals.areScrapesAssumed) return { ...signals, probes };
   const { directScrape: _unused, areScrapesAssumed: _disproved, ...certain } = signals;
   return { ...certain, probes, scrapeCounting: 'not-counted' };
+};
+
+/** This is below a half, because the expected number comes from stable, which then lacks users too. */
+const MIN_MISSING_SHARE_OF_PROBES = 1 / 3;
+
+/**
+ * True if the canary lacks about as many users for its weight as were subtracted, or if that is not known yet. Without
+ * a history, the service may have so few users that probes would hide their failures in every step.
+ */
+export const mayUsersHaveBeenSubtracted = ({ plan, analysis }: Rollout, name: string): boolean => {
+  if (getMetricCalibration(plan.analysis, name).history === null) return false;
+  // Only a preset's error metric measures the traffic.
+  const { traffic, assumedScrapes = 0 } =
+    analysis.metrics.find((metric) => metric.traffic && metric.assumedScrapes) ?? {};
+  if (traffic === undefined) return true;
+  const { answered, due } = countExpectedRequests(traffic, plan);
+  return due === 0 || due - answered >= MIN_MISSING_SHARE_OF_PROBES * assumedScrapes;
 };
 
 /**
