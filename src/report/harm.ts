@@ -182,6 +182,8 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
     return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
   if (harm.mayLackFailures && harm.requests === 0)
     return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}, because none of the canary's requests was counted.`;
+  if (harm.failures === 0 && mayCanaryHaveLostPods(rollout))
+    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} None of the ${requests} counted requests failed.`;
   if (harm.mayLackFailures && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))

@@ -225,7 +225,7 @@ const warnIfCanaryServedTooMany = (
 };
 
 /** Below this share of the canary's requests, a wrong assumption about probes hardly changes its rates. */
-const MIN_NOTABLE_PROBE_SHARE = 0.25;
+const MIN_NOTABLE_PROBE_SHARE = 0.15;
 
 const describeAssumedProbes = ({
   spec,
@@ -261,7 +261,7 @@ export const buildOddResponsesSection = (rollout: Rollout): ReportSection | null
   const lines: (InlineText | null)[] = [];
   if (latency?.spec.kind === 'latency') lines.push(...listLatencyCaveats(rollout, latency.spec, latency.metric));
   if (errors !== null) {
-    if (!isPromotedOrPassed(rollout.phase)) lines.push(describeAssumedProbes(errors));
+    lines.push(describeAssumedProbes(errors));
     const areRoutesAlreadyShown = rollout.phase === 'rolled-back' && rollout.reason?.metric === errors.spec.name;
     if (!areRoutesAlreadyShown) lines.push(buildWorstRoutesLine(errors.counts));
     lines.push(warnIfCanaryServedTooFew(rollout, errors.metric) ?? warnIfCanaryServedTooMany(rollout, errors.metric));

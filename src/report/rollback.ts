@@ -55,8 +55,10 @@ const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
       ? null
       : inlineText`The rollback to ${from} was sent at ${formatTime(traffic.rollbackSentAt)} and is not confirmed yet.`;
   const recheck = rollout.analysis.rechecks?.at(-1);
+  // A recheck can follow a control without the canary getting traffic in between.
+  const withdrawnAt = rollout.analysis.rechecks?.find(({ restoredAt }) => restoredAt === null)?.startedAt;
   if (recheck?.outcome != null && recheck.restoredAt === null && isTrafficConfirmedOnStable(rollout))
-    return inlineText`All traffic is on ${from} again, since the recheck at ${formatTime(recheck.startedAt)}.`;
+    return inlineText`All traffic is on ${from} again, since the recheck at ${formatTime(withdrawnAt ?? recheck.startedAt)}.`;
   const disruption = rollout.analysis.disruptions?.at(-1);
   if (disruption?.restoredAt === null && isTrafficConfirmedOnStable(rollout))
     return inlineText`All traffic is on ${from} again. The canary lost its pods at ${formatTime(disruption.startedAt)}.`;

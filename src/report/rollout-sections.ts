@@ -89,12 +89,14 @@ export const buildRolloutSections = (
   diagnostics: PodDiagnostics | undefined,
 ): readonly (ReportSection | null)[] => {
   const tables = buildTableSections(rollout, now);
+  const { wholeRelease } = getLeadMember(rollout).plan.target;
   const changes = [
     buildConfigChangesSection(rollout)?.body ?? null,
-    buildHelmOrApplyChangesSection(getLeadMember(rollout).plan.target.wholeRelease)?.body ?? null,
+    buildHelmOrApplyChangesSection(wholeRelease)?.body ?? null,
   ];
-  // The changes are the suspects of a failure, and the user's next decision after a pause or `until: verdict`.
-  const showsChanges = rollout.phase !== 'promoted';
+  // The changes are the suspects of a failure, and the user's next decision after a pause or `until: verdict`. A
+  // single change is the Deployment, which the headline names.
+  const showsChanges = rollout.phase !== 'promoted' && (changes[0] !== null || wholeRelease?.changes.length !== 1);
   const podLogs = buildPodLogsSection(pods, showsPodLogs);
   return [
     buildGroupStatusSection(rollout),

@@ -101,11 +101,14 @@ const describeExit = (terminated: { readonly reason?: string; readonly exitCode?
   return `exit code ${terminated.exitCode}${reason === '' ? '' : ` (${reason})`}`;
 };
 
-const describeLastTermination = ({ lastState, restartCount }: ContainerStatus): string => {
+const describeLastTermination = ({ state, lastState, restartCount }: ContainerStatus): string => {
   const { terminated } = lastState ?? {};
   const restarts = asCount(restartCount) ?? 0;
   const parts: string[] = [];
-  if (terminated != null && asCount(terminated.exitCode) !== null) parts.push(`last ${describeExit(terminated)}`);
+  const isRepeated =
+    terminated != null && state?.terminated != null && describeExit(terminated) === describeExit(state.terminated);
+  if (terminated != null && asCount(terminated.exitCode) !== null && !isRepeated)
+    parts.push(`last ${describeExit(terminated)}`);
   if (restarts !== 0) parts.push(`${restarts} restart${restarts === 1 ? '' : 's'}`);
   return parts.join(', ');
 };

@@ -25,8 +25,9 @@ export const captureKeyboardInput = ({ terminal, interrupt }: CliContext): (() =
   return () => void stdin.off('data', onKeys).setRawMode(false).pause();
 };
 
-const formatCtrlCHint = (cli: CliContext, { promotion, plan }: Rollout): string => {
+const formatCtrlCHint = (cli: CliContext, { promotion, plan, phase }: Rollout): string => {
   if (cli.run.cancelSignal.aborted) return 'Stopping safely. Ctrl-C again exits without cleaning up';
+  if (phase === 'rolling-back') return 'Returning the traffic and cleaning up';
   if (promotion.committedAt !== null) return 'Stable is being updated. Automatic rollback is no longer available';
   return plan.policy.onCancel === 'keep'
     ? 'Ctrl-C pauses the rollout and exits'
