@@ -233,7 +233,7 @@ const describeAssumedProbes = ({
 }: MetricWithCounts): InlineText | null => {
   const isNotable = total.canary.failures > 0 && assumedScrapes >= MIN_NOTABLE_PROBE_SHARE * total.canary.requests;
   if (spec.kind === 'measured' || !spec.signals?.areProbesAssumed || !isNotable) return null;
-  return inlineText`The canary's figures leave out ${formatCount(assumedScrapes)} successful requests as health probes and scrapes. If the app does not count those, its error rate was lower. In that case, add ${inlineCode('exclude-probes: false')} to the preset.`;
+  return inlineText`The canary's counts leave out ${formatCount(assumedScrapes)} successful requests as health probes and scrapes. If the app does not count those, its error rate was lower. In that case, add ${inlineCode('exclude-probes: false')} to the preset.`;
 };
 
 /** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */

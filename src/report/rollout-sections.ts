@@ -6,6 +6,7 @@ import type { PodNote } from '../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { PodDiagnostics } from '../base/model/pod-diagnostics.ts';
 import type { Rollout } from '../base/model/rollout.ts';
+import { describeObjectChanges } from '../base/model/whole-release.ts';
 import type { Ms } from '../base/util/units.ts';
 import { hasHaltedAfterCleanup, hasStepEndedUnanalysed } from '../core/rollout/status.ts';
 import { buildCommandAuditSection } from './audit.ts';
@@ -94,9 +95,10 @@ export const buildRolloutSections = (
     buildConfigChangesSection(rollout)?.body ?? null,
     buildHelmOrApplyChangesSection(wholeRelease)?.body ?? null,
   ];
-  // The changes are the suspects of a failure, and the user's next decision after a pause or `until: verdict`. A
-  // single change is the Deployment, which the headline names.
-  const showsChanges = rollout.phase !== 'promoted' && (changes[0] !== null || wholeRelease?.changes.length !== 1);
+  // The headline already names the Deployment. Other changes are suspects of a failure, or the user's next decision.
+  const changesOnlyDeployment =
+    changes[0] === null && wholeRelease?.changes.length === 1 && describeObjectChanges(wholeRelease).length === 1;
+  const showsChanges = rollout.phase !== 'promoted' && !changesOnlyDeployment;
   const podLogs = buildPodLogsSection(pods, showsPodLogs);
   return [
     buildGroupStatusSection(rollout),

@@ -1,6 +1,6 @@
 // A busy app without route labels does not show whether it counts its health probes, so they are subtracted. If it does
 // not count them, that removes the canary's few successes and inflates its error rate. The canary has so little traffic
-// that it can often disprove the assumption. Until then, the comparison gives the canary the benefit of the doubt.
+// that it can often disprove the assumption. Until then, the comparison allows for a mistake while users are missing.
 
 import { REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
@@ -17,8 +17,7 @@ import type { Cursors } from './increments.ts';
 const DISPROVED_KEY = 'probes-not-counted';
 
 /** A ready pod has answered its readiness probe, so it would have a series if the app counted that probe. */
-const lacksSeriesAlthoughReady = (cursors: Cursors, { hasOnlyReadinessPath }: Signals, canary: Sample): boolean =>
-  hasOnlyReadinessPath === true &&
+const lacksSeriesAlthoughReady = (cursors: Cursors, canary: Sample): boolean =>
   canary.isEmptyOnPods === true &&
   // A pod that had series and lost them has restarted.
   !Object.keys(cursors).some((key) => key.startsWith('pod|canary|'));
@@ -52,7 +51,8 @@ const hasFewerRequestsThanProbes = (
     for (const interval of intervals.slice(index)) {
       requests += interval.requests;
       durationMs += interval.to - interval.from;
-      if (requests < countDueProbes(durationMs)) return true;
+      // One probe can time out without the pod becoming unready.
+      if (requests < countDueProbes(durationMs) - Number(runningProbes.length === 1)) return true;
     }
   }
   return false;
@@ -65,13 +65,13 @@ export const checkAssumedProbes = (
   signals: Signals | undefined,
   canary: Sample | undefined,
 ): Cursors => {
-  if (signals === undefined || canary === undefined || !isGuessingProbes(signals, cursors)) return cursors;
+  // An app may count the probes of one path, but not of another.
+  if (!signals?.hasOnlyReadinessPath || canary === undefined || !isGuessingProbes(signals, cursors)) return cursors;
   const { observation, stage, analysis } = rollout;
   const { restarts = 0, readinessFailures = 0 } = analysis.pods?.canary ?? {};
   const isReady = hasStageFlag(stage, 'needsReadyCanary') && (observation?.canary?.ready ?? 0) > 0;
   if (!isReady || restarts + readinessFailures > 0) return cursors;
-  const isDisproved =
-    lacksSeriesAlthoughReady(cursors, signals, canary) || hasFewerRequestsThanProbes(rollout, signals, canary);
+  const isDisproved = lacksSeriesAlthoughReady(cursors, canary) || hasFewerRequestsThanProbes(rollout, signals, canary);
   return isDisproved ? { ...cursors, [DISPROVED_KEY]: [stage.since, 0] } : cursors;
 };
 
@@ -91,15 +91,15 @@ export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors):
 const MIN_MISSING_SHARE_OF_PROBES = 1 / 3;
 
 /**
- * True if the canary lacks about as many users for its weight as were subtracted, or if that is not known yet. Without
+ * True if the canary lacks enough users for its weight to doubt the subtraction, or if that is not known yet. Without
  * a history, the service may have so few users that probes would hide their failures in every step.
  */
 export const mayUsersHaveBeenSubtracted = ({ plan, analysis }: Rollout, name: string): boolean => {
   if (getMetricCalibration(plan.analysis, name).history === null) return false;
-  // Only a preset's error metric measures the traffic.
+  // Only a preset's error metric measures the traffic, and not under Flagger or Argo Rollouts.
   const { traffic, assumedScrapes = 0 } =
     analysis.metrics.find((metric) => metric.traffic && metric.assumedScrapes) ?? {};
-  if (traffic === undefined) return true;
+  if (traffic === undefined) return plan.controller === undefined;
   const { answered, due } = countExpectedRequests(traffic, plan);
   return due === 0 || due - answered >= MIN_MISSING_SHARE_OF_PROBES * assumedScrapes;
 };

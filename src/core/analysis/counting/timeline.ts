@@ -32,7 +32,6 @@ export const addScrapesToTimeline = (
   const periods = readings.map((reading) => ({
     from: Math.min(reading.to - 1, Math.max(reading.from, reading.to - maxIntervalMs)),
     to: reading.to,
-
     // The sum and the failures are whole, so requests that only may be probes must stay in the count too.
     count: reading.requests + (reading.assumedProbes ?? 0),
     failures: reading.failures[0] ?? 0,

@@ -17,10 +17,14 @@ const holding = findFirstSimulatedState(({ stage }) => stage.name === 'bake' && 
 interface Situation {
   readonly signals?: Partial<Signals>;
   readonly canary?: { readonly replicas?: number; readonly ready?: number };
+  readonly hasOnePath?: boolean;
   readonly hasHistory?: boolean;
 }
 
-const isDisprovedBy = (sample: Sample, { signals: changes, canary, hasHistory = true }: Situation): boolean => {
+const isDisprovedBy = (
+  sample: Sample,
+  { signals: changes, canary, hasHistory = true, hasOnePath = true }: Situation,
+): boolean => {
   const { plan, observation } = holding;
   if (observation?.canary == null) throw new Error('no canary was seen');
   const errors = { ...getMetricCalibration(plan.analysis, 'errors'), history: hasHistory ? HISTORY : null };
@@ -29,7 +33,7 @@ const isDisprovedBy = (sample: Sample, { signals: changes, canary, hasHistory = 
     plan: { ...plan, analysis: { ...plan.analysis, calibrations: { errors } } },
     observation: { ...observation, canary: { ...observation.canary, replicas: 1, ready: 1, ...canary } },
   };
-  const signals = { ...SIGNALS, ...changes };
+  const signals: Signals = { ...SIGNALS, ...(hasOnePath && { hasOnlyReadinessPath: true }), ...changes };
   return !isGuessingProbes(signals, checkAssumedProbes(rollout, {}, signals, sample));
 };
 
@@ -37,6 +41,7 @@ test.each<[string, number, Situation, boolean]>([
   ['fewer requests than probes', 3, {}, true],
   ['as many requests as probes', 6, {}, false],
   ['a liveness probe that has not begun', 3, { signals: { probes: [PROBE, { ...PROBE, isDelayed: true }] } }, false],
+  ['probes on two paths', 3, { hasOnePath: false }, false],
   ['a second pod that may be starting', 3, { canary: { replicas: 2 } }, false],
   ['no history, and so perhaps no users', 3, { hasHistory: false }, false],
 ])('decides from its counts whether a canary with %s counts probes', (_name, perScrape, situation, isDisproved) => {
@@ -53,10 +58,9 @@ test.each<[string, number, Situation, boolean]>([
 test('takes missing series as proof only from a direct scrape of a pod that has answered its readiness probe', () => {
   const stored = { metric: 'errors', version: 'canary', kind: 'no-data', why: 'empty' } as const;
   const scraped = { ...stored, isEmptyOnPods: true } as const;
-  const signals = { hasOnlyReadinessPath: true } as const;
 
-  expect(isDisprovedBy(scraped, { signals })).toBe(true);
-  expect(isDisprovedBy(stored, { signals })).toBe(false);
-  expect(isDisprovedBy(scraped, {})).toBe(false);
-  expect(isDisprovedBy(scraped, { signals, canary: { ready: 0 } })).toBe(false);
+  expect(isDisprovedBy(scraped, {})).toBe(true);
+  expect(isDisprovedBy(stored, {})).toBe(false);
+  expect(isDisprovedBy(scraped, { hasOnePath: false })).toBe(false);
+  expect(isDisprovedBy(scraped, { canary: { ready: 0 } })).toBe(false);
 });
