@@ -233,7 +233,7 @@ const describeAssumedProbes = ({
 }: MetricWithCounts): InlineText | null => {
   const isNotable = total.canary.failures > 0 && assumedScrapes >= MIN_NOTABLE_PROBE_SHARE * total.canary.requests;
   if (spec.kind === 'measured' || !spec.signals?.areProbesAssumed || !isNotable) return null;
-  return inlineText`The canary's counts leave out ${formatCount(assumedScrapes)} successful requests as health probes and scrapes. If the app does not count those, its error rate was lower. In that case, add ${inlineCode('exclude-probes: false')} to the preset.`;
+  return inlineText`Health probes and scrapes were subtracted from both versions' successes (${formatCount(assumedScrapes)} on the canary). If the app does not count those, the rates are too high and the observed shares are wrong. In that case, add ${inlineCode('exclude-probes: false')} to the preset.`;
 };
 
 /** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */
