@@ -6,7 +6,7 @@ import { type AppReleaseResult, runAppScenario, runWithRealisticApp } from '../.
 import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
 
 /** Returns the part of the summary above the table of steps. */
-const getSummaryAboveSteps = ({ run }: AppReleaseResult): string => run.summary.split('\n|')[0] ?? '';
+const getSummaryAboveSteps = ({ run }: AppReleaseResult): string => run.summary.split('<details')[0] ?? '';
 
 const buildPresetOverride = (key: string) => ({ inputs: { metrics: `- { preset: auto, ${key} }` } });
 
