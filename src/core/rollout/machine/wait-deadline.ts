@@ -14,7 +14,7 @@ import { hasSuspectMetric } from './step-gate.ts';
 
 export interface WaitDeadline {
   readonly at: Ms;
-  /** What the rollout does then. It `decides` on a suspect metric at the next sample, and `gives up` on a task. */
+  /** The words that complete "Waits up to 4m more, then …" in the log and the report. */
   readonly outcome: 'rolls back' | 'halts' | 'continues' | 'continues without analysis' | 'decides' | 'gives up';
   /** The reason code of the rollback. */
   readonly code?: ReasonCode | undefined;
