@@ -54,7 +54,7 @@ test(
 );
 
 test(
-  'with two apps, a bare status and history cover both, and a bare abort only names the second',
+  'with two apps, a bare status and history cover both, and a bare abort or sweep only names the second',
   withLaptopAndCluster({}, async (laptop) => {
     const steps = [{ namespace: 'carts' }, { namespace: 'shop', config: 'checkout.yml' }].map((inputs) => ({
       uses: 'acme/canary-rollout@v1',
@@ -70,6 +70,7 @@ test(
     const abort = await laptop.run(['abort']);
     expect(abort).toMatchObject({ code: 2, stderr: expect.stringContaining('abort checkout -n shop') });
     expect(abort.stderr).not.toContain('rollback');
+    expect((await laptop.run(['sweep'])).stderr).toContain('sweep checkout -n shop');
     expect((await readJson(['status'])).rollouts).toMatchObject([{ deployment: 'checkout', phase: 'paused' }]);
     expect((await readJson(['status', '-n', 'carts'])).rollouts).toEqual([]);
     expect((await readJson(['status'], { CI: 'true' })).rollouts).toEqual([]);

@@ -241,7 +241,7 @@ export const listOtherApps = async (cli: CommandContext): Promise<readonly Invoc
   const { values } = run.inputs;
   const hasTarget =
     ['deployment', 'page', ...FILE_INPUTS].some((name) => name in values) || values['namespace'] === '*';
-  const isCovered = ['status', 'history', 'abort', 'pause'].includes(values['command'] ?? '');
+  const isCovered = ['status', 'history', 'abort', 'pause', 'sweep'].includes(values['command'] ?? '');
   if (hasTarget || !isCovered || findCiVariable(run.env) !== undefined) return [];
   const apps: Invocation[] = [];
   for (const deployment of new Set(
