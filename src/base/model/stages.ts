@@ -436,7 +436,8 @@ const STAGES = {
   'return-all': {
     ...TRAFFIC_RETURN_STAGE,
     precedesDrain: true,
-    describe: () => 'Shifting all traffic back to stable',
+    describe: ({ isUndoing }) =>
+      isUndoing ? 'Shifting all traffic back to stable' : 'Shifting all traffic to the updated stable',
   },
   'hand-over-route': {
     section: 'helmHandover',
