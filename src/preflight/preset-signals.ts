@@ -4,12 +4,14 @@ import type { PodProbe } from '../base/kube/pod-probes.ts';
 import {
   areRouteLabelsPaths,
   detectRouteLabels,
+  hasHealthPathLabel,
   hasMetricsPathLabel,
   isHealthRoute,
   isProbeRoute,
   OTHER_ROUTES,
   readRouteFromLabels,
 } from '../base/model/http-routes.ts';
+import { getMetricEntryName } from '../base/model/metric-label.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../base/model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../base/model/signals.ts';
 import { isStatusCodeOrClass, isStatusLabel } from '../base/promql/statuses.ts';
@@ -177,6 +179,17 @@ export const withCountedScrapes = (
   if (directScrapes === null) return { ...metric, signals: refined };
   const prometheusMs = estimatePrometheusScrapeInterval(histories);
   return { ...metric, signals: { ...refined, directScrape: { prometheusMs, scrapeCounting: directScrapes } } };
+};
+
+/** A preset's series can show that the app counts its probes, as podinfo's histogram does with `path="readyz"`. */
+export const withProvenProbes = (metric: EvidenceSpec, histories: readonly Sample[]): EvidenceSpec => {
+  if (!metric.signals?.areProbesAssumed) return metric;
+  const hasProbeSeries = histories
+    .filter((sample) => getMetricEntryName(sample.metric) === getMetricEntryName(metric.name))
+    .flatMap(listRequestSeries)
+    .some(({ id }) => hasHealthPathLabel(parseSeriesLabels(id)));
+  const { areProbesAssumed: _proven, hasOnlyReadinessPath: _unused, ...signals } = metric.signals;
+  return hasProbeSeries ? { ...metric, signals } : metric;
 };
 
 /**

@@ -36,7 +36,7 @@ import {
 } from './calibrate-metrics.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 import { detectMetricsGaps } from './preset-gaps.ts';
-import { withCountedScrapes, withDetectedLabelsAndProbes } from './preset-signals.ts';
+import { withCountedScrapes, withDetectedLabelsAndProbes, withProvenProbes } from './preset-signals.ts';
 import { resolvePresets } from './presets.ts';
 import { confirmSuspectQueries } from './suspect-queries.ts';
 import { recordIdleHistory } from './watch-users.ts';
@@ -159,6 +159,7 @@ const validateMetricsOnce = async (
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
     .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes))
+    .map((metric) => withProvenProbes(metric, stableSamples.history))
     .map((metric) => withCountedScrapes(metric, stableSamples.history, classifyDirectScrapes(metric)));
   const userSamples = withoutProbeTraffic(stableSamples, comparativeMetrics);
   const calibration = calibrateMetrics(

@@ -8,6 +8,7 @@ import type { MetricState } from '../base/model/metric.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { LatencySpec } from '../base/model/metric-spec.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
+import { getReportedRouteCounts, toReportedCounts } from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isClientError } from '../base/promql/statuses.ts';
 import { formatRate, formatWeight } from '../base/util/format.ts';
@@ -40,11 +41,14 @@ const countResponses = (counts: RouteCounts, isFailure: (key: string) => boolean
 /** The totals go on after the promotion, when both Deployments run the new version. The counts by route do not. */
 const countUntilPromotion = (
   { promotion, record }: Rollout,
-  { name, total, counts }: MetricState,
+  metric: MetricState,
   version: VersionRole,
 ): RequestCounts => {
+  const { name, total } = metric;
+  const counts = getReportedRouteCounts(metric);
   // The canary's total is also the report's Impact. Stable's would include the rechecks, unlike its other rows.
-  if (promotion.committedAt === null && (version === 'canary' || counts === undefined)) return total[version];
+  if (promotion.committedAt === null && (version === 'canary' || counts === undefined))
+    return toReportedCounts(total[version]);
   if (counts !== undefined) return countResponses(counts[version], (key) => key === FAILED_KEY);
   // A large state is saved without its counts by route.
   const sumSteps = (field: keyof RequestCounts): number =>
@@ -54,7 +58,8 @@ const countUntilPromotion = (
 
 const buildErrorRows = (rollout: Rollout, metric: MetricState): readonly ComparisonRow[] => {
   const { plan, reason } = rollout;
-  const { name, counts } = metric;
+  const { name } = metric;
+  const counts = getReportedRouteCounts(metric);
   const rows = buildRow(getMetricTitle(plan.metrics, name), (version) =>
     formatCounts(countUntilPromotion(rollout, metric, version)),
   );
@@ -69,8 +74,9 @@ const buildErrorRows = (rollout: Rollout, metric: MetricState): readonly Compari
 export const buildLatencyRows = (
   { plan, reason }: Rollout,
   spec: LatencySpec,
-  { counts }: MetricState,
+  metric: MetricState,
 ): readonly ComparisonRow[] => {
+  const counts = getReportedRouteCounts(metric);
   if (counts === undefined) return [];
   const title = getMetricTitle(plan.metrics, spec.name);
   const quantiles = [50, 99].flatMap((percentile) =>

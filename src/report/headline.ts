@@ -263,9 +263,10 @@ const formatReasonSuffix = (rollout: Rollout, now: Ms): InlineText => {
 
 /** Follows the word "aborted", which the reason of an `abort` would repeat. */
 const formatAbortCause = (rollout: Rollout, now: Ms): InlineText => {
-  const text = rollout.reason?.text ?? '';
-  if (!text.startsWith('Aborted by ')) return formatReasonSuffix(rollout, now);
-  return inlineText`, ${toHeadlineClause(text.replace('Aborted ', ''), now)}`;
+  const sender = rollout.reason?.abortedBy;
+  return sender === undefined
+    ? formatReasonSuffix(rollout, now)
+    : inlineText`, ${toHeadlineClause(`by ${sender}`, now)}`;
 };
 
 const describeTrafficDuringRollback = (rollout: Rollout, from: InlineText): InlineText => {

@@ -12,6 +12,7 @@ import {
   sumMatchingCounts,
   sumOverRoutes,
 } from '../base/model/readings.ts';
+import { getReportedRouteCounts } from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
@@ -157,10 +158,10 @@ const buildWorstRoutesLine = (counts: CountsByVersion): InlineText | null => {
 const listLatencyCaveats = (
   { phase }: Rollout,
   spec: LatencySpec,
-  { counts, sickPod }: MetricState,
+  { counts, metric: { sickPod } }: MetricWithCounts,
 ): readonly (InlineText | null)[] => {
   const unitMs = getMsPerHistogramUnit(spec);
-  if (unitMs === null || counts === undefined || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
+  if (unitMs === null || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
   const { canary, stable } = counts;
   const isFaster =
     sumOverRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
@@ -227,13 +228,11 @@ const warnIfCanaryServedTooMany = (
 /** Below this share of the canary's requests, a wrong assumption about probes hardly changes its rates. */
 const MIN_NOTABLE_PROBE_SHARE = 0.15;
 
-const describeAssumedProbes = ({
-  spec,
-  metric: { assumedScrapes = 0, total },
-}: MetricWithCounts): InlineText | null => {
-  const isNotable = total.canary.failures > 0 && assumedScrapes >= MIN_NOTABLE_PROBE_SHARE * total.canary.requests;
-  if (spec.kind === 'measured' || !spec.signals?.areProbesAssumed || !isNotable) return null;
-  return inlineText`Health probes and scrapes were subtracted from both versions' successes (${formatCount(assumedScrapes)} on the canary). If the app does not count those, the rates are too high and the observed shares are wrong. In that case, add ${inlineCode('exclude-probes: false')} to the preset.`;
+const describeAssumedProbes = ({ phase }: Rollout, { total: { canary } }: MetricState): InlineText | null => {
+  const probes = canary.assumedProbes?.requests ?? 0;
+  if (canary.requests === 0 || probes < MIN_NOTABLE_PROBE_SHARE * canary.requests) return null;
+  if (isPromotedOrPassed(phase) && canary.failures === 0) return null;
+  return inlineText`The rates may include health probes, because the metric has no path label. If the app counts them, they are about ${formatRatio(probes / (probes + canary.requests))} of the canary's requests, and the rates for users are higher. If it does not, add ${inlineCode('exclude-probes: false')} to the preset.`;
 };
 
 /** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */
@@ -241,7 +240,8 @@ const findMetricWithCounts = ({ plan, analysis }: Rollout, kind: 'counted' | 'la
   for (const spec of plan.metrics) {
     if (spec.kind !== kind || (spec.kind === 'counted' && spec.signals === undefined)) continue;
     const metric = analysis.metrics.find(({ name }) => name === spec.name);
-    if (metric?.counts !== undefined) return { spec, metric, counts: metric.counts };
+    const counts = metric && getReportedRouteCounts(metric);
+    if (metric !== undefined && counts !== undefined) return { spec, metric, counts };
   }
   return null;
 };
@@ -259,9 +259,9 @@ export const buildOddResponsesSection = (rollout: Rollout): ReportSection | null
   if (rollout.record.finishedAt === null) return null;
   const [errors, latency] = [findMetricWithCounts(rollout, 'counted'), findMetricWithCounts(rollout, 'latency')];
   const lines: (InlineText | null)[] = [];
-  if (latency?.spec.kind === 'latency') lines.push(...listLatencyCaveats(rollout, latency.spec, latency.metric));
+  if (latency?.spec.kind === 'latency') lines.push(...listLatencyCaveats(rollout, latency.spec, latency));
   if (errors !== null) {
-    lines.push(describeAssumedProbes(errors));
+    lines.push(describeAssumedProbes(rollout, errors.metric));
     const areRoutesAlreadyShown = rollout.phase === 'rolled-back' && rollout.reason?.metric === errors.spec.name;
     if (!areRoutesAlreadyShown) lines.push(buildWorstRoutesLine(errors.counts));
     lines.push(warnIfCanaryServedTooFew(rollout, errors.metric) ?? warnIfCanaryServedTooMany(rollout, errors.metric));

@@ -121,13 +121,6 @@ const findFailureTest = (name: string, text: string): RequestTest | null => {
   return amount === undefined ? null : ({ latencyMs }) => latencyMs > Number(amount) * (unit === 's' ? 1_000 : 1);
 };
 
-/** True if the report says what follows if the app does not count its probes, and the app indeed counts none. */
-const isProbeCaveatInEffect = ({ summary }: RecordedRun, { canary, stable }: RequestsByRole): boolean =>
-  summary.includes('the rates are too high and the observed shares are wrong') &&
-  [...canary, ...stable].every(isFromUser);
-
-type Precision = 'exact' | 'lower bound' | 'upper bound';
-
 /** Checks that some of the sent requests in a row had about this many failures. */
 const checkFraction = (
   claim: string,
@@ -135,7 +128,7 @@ const checkFraction = (
   requests: number,
   sent: readonly RecordedRequest[] | undefined,
   isFailure: RequestTest | null,
-  precision: Precision,
+  isLowerBound: boolean,
 ): string[] => {
   const text = `${claim} is ${failures}/${requests}`;
   if (failures > requests) return [text];
@@ -150,9 +143,7 @@ const checkFraction = (
   const [least, most] = [Math.min(...counts), Math.max(...counts)];
   // Each pod is scraped at another time, so the counted requests are not exactly consecutive.
   const tolerance = 2 + 2 * Math.sqrt(most);
-  // A rate that lacks successes must still have only failures that happened.
-  const maxFailures = precision === 'upper bound' ? sent.filter(isFailure).length : most + tolerance;
-  return (failures < least - tolerance && precision !== 'lower bound') || failures > maxFailures
+  return (failures < least - tolerance && !isLowerBound) || failures > most + tolerance
     ? [`${text}, but any ${requests} requests in a row had between ${least} and ${most}`]
     : [];
 };
@@ -177,10 +168,7 @@ const checkStepMetric = (
   const { name, requests, failures, explanation } = metric;
   if (requests === null || failures === null) return [];
   const claim = `at ${step.weight}%, ${name} of`;
-  const getPrecision = (role: Role): Precision => {
-    if (role === 'canary' && explanation.includes('its rate is a lower bound')) return 'lower bound';
-    return sent !== null && isProbeCaveatInEffect(run, sent.soFar) ? 'upper bound' : 'exact';
-  };
+  const isLowerBound = (role: Role): boolean => role === 'canary' && explanation.includes('its rate is a lower bound');
   const faults = ROLES.flatMap((role) =>
     checkFraction(
       `${claim} ${role}`,
@@ -188,7 +176,7 @@ const checkStepMetric = (
       requests[role],
       sent?.inStep[role],
       findFailureTest(name, column),
-      getPrecision(role),
+      isLowerBound(role),
     ),
   );
   const [text, ...groups] = EXPLAINED_RATES.exec(explanation) ?? [];
@@ -207,7 +195,7 @@ const checkStepMetric = (
         whole,
         candidates,
         findFailureTest(name, text),
-        getPrecision(role),
+        isLowerBound(role),
       );
     // A verdict may leave out the pod that the report calls sick.
     const mayOmitPod = role === 'stable' && sickPod !== undefined;
@@ -268,7 +256,7 @@ const checkStep = (
   const firstAt = Math.max(selectBetween(requests.canary, start, end)[0]?.at ?? start, confirmation?.at ?? start);
   return [
     ...step.metrics.flatMap((metric) => checkStepMetric(run, findLatencyColumn(run, deployment), step, metric, sent)),
-    ...(isProbeCaveatInEffect(run, requests) ? [] : checkObservedShare(step, select(firstAt, end))),
+    ...checkObservedShare(step, select(firstAt, end)),
   ];
 };
 

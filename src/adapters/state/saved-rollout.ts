@@ -83,6 +83,7 @@ const withoutTimeline = ({ timeline: _timeline, ...metric }: MetricState): Metri
 
 const withoutPerRouteCounts = ({
   counts: _counts,
+  assumedProbeCounts: _probes,
   responsesByStep: _responses,
   latencyProfiles: _latency,
   ...metric

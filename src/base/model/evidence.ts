@@ -12,6 +12,12 @@ export const requestCountsSchema = z.object({ requests: countSchema, failures: c
  */
 export type RequestCounts = Infer<typeof requestCountsSchema>;
 
+export const userCountsSchema = requestCountsSchema.extend({
+  /** The requests that were subtracted as probes, although they may have been users. */
+  assumedProbes: requestCountsSchema.exactOptional(),
+});
+export type UserCounts = Infer<typeof userCountsSchema>;
+
 export type CountsByVersion = Readonly<Record<VersionRole, RequestCounts>>;
 
 // A list of log-likelihood ratios. The maximum length is high because the list can hold a separate set of ratios for
@@ -149,13 +155,13 @@ export const streamSchema = z.object({
    * Each version's analysed requests and failures, which leave out the `ignore-first` period. They start again from
    * zero after a mirroring or `match` step.
    */
-  total: buildPerVersionSchema(requestCountsSchema),
+  total: buildPerVersionSchema(userCountsSchema),
   /**
    * The value of `total` before each step of the current evidence. Unset if an earlier version of the action saved the
    * state.
    */
   totalsBeforeStep: z
-    .array(z.object({ step: countSchema, total: buildPerVersionSchema(requestCountsSchema) }))
+    .array(z.object({ step: countSchema, total: buildPerVersionSchema(userCountsSchema) }))
     .max(1000)
     .exactOptional(),
   /** The state of the sequential test that compares how often the two versions' requests fail or are too slow. */

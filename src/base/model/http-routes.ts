@@ -36,6 +36,10 @@ export const detectRouteLabels = (series: readonly Labels[]): readonly string[] 
 export const hasMetricsPathLabel = (labels: Labels): boolean =>
   PATH_LABELS.some((name) => name !== 'endpoint' && /^\/?metrics$/.test(labels.get(name) ?? ''));
 
+/** The path may lack its leading slash, as in podinfo's histogram. */
+export const hasHealthPathLabel = (labels: Labels): boolean =>
+  PATH_LABELS.some((name) => name !== 'endpoint' && isHealthRoute((labels.get(name) ?? '').replace(/^\/?/, '/')));
+
 export const areRouteLabelsPaths = (routeLabels: readonly string[]): boolean =>
   PATH_LABELS.includes(routeLabels[0] ?? '');
 

@@ -39,6 +39,7 @@ export const getMetricTitle = (specs: readonly MetricSpec[], name: string): stri
 export const isOnlyPresetMetricOfKind = (specs: readonly MetricSpec[], name: string): boolean =>
   ['error rate', 'latency'].some((label) => label !== name && label === getMetricLabel(specs, name));
 
+/** A saved verdict has only its text to go by. A text that this misses merely gets a title that it does not need. */
 const OWN_SUBJECT =
   /^(?:error rate|mean latency|the canary (?:returns|served|is slow)|hardly any request|the service)\b/i;
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Ms, VersionRole } from '../util/units.ts';
-import { requestCountsSchema, sickPodSchema, streamSchema } from './evidence.ts';
+import { requestCountsSchema, sickPodSchema, streamSchema, userCountsSchema } from './evidence.ts';
 import type { ScrapeReading } from './readings.ts';
 import { doubtSchema } from './recheck.ts';
 import {
@@ -165,12 +165,12 @@ export const metricStateSchema = z.object({
    * Each version's requests and failures in the current step. For a latency metric, failures are the requests slower
    * than its first bound. A `query` metric does not use them.
    */
-  step: buildPerVersionSchema(requestCountsSchema),
+  step: buildPerVersionSchema(userCountsSchema),
   /**
    * Each version's requests and failures in the whole rollout, except for a mirroring step. For a latency metric,
    * failures are the requests slower than its first bound. A `query` metric does not use them.
    */
-  total: buildPerVersionSchema(requestCountsSchema),
+  total: buildPerVersionSchema(userCountsSchema),
   /**
    * The number of requests that each version served since the weight was verified, counted only between scrapes after
    * that time. They check the weight and estimate the request rate. The reports use `shareMeasurement` instead.
@@ -229,6 +229,8 @@ export const metricStateSchema = z.object({
    * stops when stable is updated. The field is not saved if the state would be too large.
    */
   counts: buildPerVersionSchema(routeCountsSchema).exactOptional(),
+  /** The requests that were subtracted from `counts` as probes, although they may have been users. */
+  assumedProbeCounts: buildPerVersionSchema(routeCountsSchema).exactOptional(),
   /**
    * Both versions' values over time, for the report's charts. The field is not saved if the state would be too large.
    */

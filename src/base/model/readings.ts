@@ -24,7 +24,7 @@ export interface ScrapeReading {
   readonly failures: readonly number[];
   readonly counts: RouteCounts;
   /** The successes that were subtracted as probes, although they may have been users. */
-  readonly assumedProbes?: number;
+  readonly assumedProbes?: Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;
 }
 
 export const getRouteCount = (counts: RouteCounts, kind: string, route: string): number =>

@@ -107,6 +107,8 @@ export const reasonSchema = z.object({
    * if the user's own deploy step updates stable.
    */
   isRevert: flagSchema,
+  /** With the code `aborted-by-user`, the sender of the command. */
+  abortedBy: textSchema.exactOptional(),
   /** Set if the cause is another Deployment of the same release. */
   deployment: textSchema.exactOptional(),
   /**
@@ -120,3 +122,10 @@ export type Reason = Infer<typeof reasonSchema>;
 /** True if a user stopped the rollout, which says nothing against the version. */
 export const isAbortReason = (reason: Reason | null): boolean =>
   reason?.code === 'cancelled' || reason?.code === 'aborted-by-user';
+
+export const createAbortReason = (abortedBy: string): Reason => ({
+  code: 'aborted-by-user',
+  text: `Aborted by ${abortedBy}`,
+  metric: null,
+  abortedBy,
+});

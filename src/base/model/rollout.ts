@@ -173,6 +173,8 @@ const stepMetricSchema = z.object({
   unit: textSchema.nullable(),
   /** Each version's requests in the step, or null for a `query` metric. */
   requests: buildPerVersionSchema(countSchema).nullable(),
+  /** The canary's requests without those that may have been probes. Unset if `requests` includes none. */
+  minCanaryUserRequests: countSchema.exactOptional(),
   /** Each version's failed or slow requests in the step, or null for a `query` metric. */
   failures: buildPerVersionSchema(countSchema).nullable(),
   /**

@@ -7,7 +7,9 @@ import type { Rollout, StepRecord } from './rollout.ts';
 const MAX_STRAY_REQUESTS = 2;
 
 const wasCanaryIdleInStep = ({ weight, endedAt, metrics }: StepRecord): boolean => {
-  const counts = metrics.flatMap(({ requests }) => requests ?? []);
+  const counts = metrics.flatMap(({ requests, minCanaryUserRequests }) =>
+    requests === null ? [] : { ...requests, canary: minCanaryUserRequests ?? requests.canary },
+  );
   return (
     weight > 0 &&
     endedAt !== null &&

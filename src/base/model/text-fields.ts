@@ -2,6 +2,7 @@
 // the former. `test/contract/exits.test.ts` requires every string field to be one or the other.
 
 export const TEXT_FIELDS = {
+  abortedBy: 'message',
   activity: 'message',
   advice: 'message',
   disruption: 'message',

@@ -23,6 +23,7 @@ export { prepareMetricForSaving } from './counting/saving.ts';
 export { computeScrapedPodShare } from './counting/step-traffic.ts';
 export { addMeasurementToTimeline } from './counting/timeline.ts';
 export { getFirstBucketStart, type MetricUpdate, updateCounterMetric } from './counting/update-metric.ts';
+export { subtractUserCounts } from './counting/user-counts.ts';
 export { withLearnedDispersion } from './service/dispersion-learning.ts';
 export { withMeasuredServiceProfile } from './service/profile.ts';
 export { sumCounterIncreases } from './service/stable-failures.ts';

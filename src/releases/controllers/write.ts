@@ -9,6 +9,7 @@ import {
   withMergedCommands,
 } from '../../base/model/controller-note.ts';
 import type { Reason } from '../../base/model/reason.ts';
+import { createAbortReason } from '../../base/model/reason.ts';
 import type { CallProblem } from '../../base/ports/cluster.ts';
 import { toCanonicalJson } from '../../base/util/shape.ts';
 import { type ControllerContext, type ControllerPoll, createApiCallTimeout, type TrackedRelease } from './context.ts';
@@ -153,9 +154,8 @@ export const executeControllerCommand = async (
       rejection: rejectionReason,
       isAcknowledged: true,
     };
-    const text = `Aborted by ${sender ?? 'a cluster user'}`;
     const abortReason =
-      name === 'abort' && rejectionReason === null ? ({ code: 'aborted-by-user', text, metric: null } as const) : null;
+      name === 'abort' && rejectionReason === null ? createAbortReason(sender ?? 'a cluster user') : null;
     return updateTrackedRelease(input, {
       ...release,
       note: withMergedCommands(release.note, { commands: [recordedCommand], abortReason }),

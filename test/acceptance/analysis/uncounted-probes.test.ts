@@ -1,5 +1,5 @@
-// A busy app without a path label does not show whether it counts its probes. This one does not.
-import { expect, test } from 'vitest';
+// A busy app without a path label does not show whether it counts its probes. The audit checks the figures either way.
+import { describe, expect, test } from 'vitest';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
 
@@ -17,14 +17,28 @@ test.each([13, 17, 26])('promotes a version that fails as often as stable: seed 
   expect((await runAppScenario(APP, seed)).run.outputs['status']).toBe('promoted'),
 );
 
-test.each([true, false])(
-  'rolls back a version that fails far more often, with countsProbes: %s',
-  async (countsProbes) => {
+describe.each([true, false])('with countsProbes: %s', (countsProbes) => {
+  test.each([
+    ['fails', { code: 500 }],
+    ['is slow for', { ms: 900 }],
+  ])('rolls back a version that %s half of the requests', async (_name, fault) => {
     const change: Scenario['change'] = (_response, { isNew, random }) =>
-      isNew && random() < 0.5 ? { code: 500, harmed: true } : null;
+      isNew && random() < 0.5 ? { ...fault, harmed: true } : null;
 
-    expect((await runAppScenario({ ...APP, countsProbes, change }, 1)).run.outputs['reason-code']).toBe(
-      'metric-failed',
-    );
+    const { run } = await runAppScenario({ ...APP, countsProbes, change }, 1);
+
+    expect(run.outputs['reason-code']).toBe('metric-failed');
+  });
+});
+
+test.each([true, false])(
+  'reports the shares only once the canary has disproved its probes, with countsProbes: %s',
+  async (countsProbes) => {
+    const inputs = { weights: '1, 80', interval: '3m' };
+
+    const { run } = await runAppScenario({ ...APP, countsProbes, inputs }, 1);
+
+    const { observedShare } = JSON.parse(run.outputs['result'] ?? '').steps[1];
+    expect(observedShare).toEqual(countsProbes ? null : expect.closeTo(80, -1));
   },
 );

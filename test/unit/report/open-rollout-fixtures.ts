@@ -1,4 +1,5 @@
 import type { Plan } from '../../../src/base/model/plan.ts';
+import { createAbortReason } from '../../../src/base/model/reason.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { toTrafficSplit } from '../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
@@ -164,7 +165,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
           buildStepRecord(2000, '10:04:14', { verdict: 'aborted', heldMs: 10_400 }),
         ],
       },
-      reason: { code: 'aborted-by-user', text: 'Aborted by octocat', metric: null },
+      reason: createAbortReason('octocat'),
       control: {
         commands: [
           buildRecordedCommand('10:03:00', {
@@ -335,7 +336,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         control: { phaseOnReopen: null, paused: null },
         promotion: { isUndoing: true },
         stage: { ...promotedRollout.stage, name: 'return-some' },
-        reason: { code: 'aborted-by-user', text: 'Aborted by octocat', metric: null },
+        reason: createAbortReason('octocat'),
         record: { finishedAt: null },
       }),
     ),
@@ -347,7 +348,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         phase: 'rolled-back',
         control: { phaseOnReopen: null, paused: null, commands: [buildRecordedCommand('10:19:50', { name: 'abort' })] },
         promotion: { isUndoing: true },
-        reason: { code: 'aborted-by-user', text: 'Aborted by octocat', metric: null },
+        reason: createAbortReason('octocat'),
         traffic: {
           ...promotedRollout.traffic,
           desired: toTrafficSplit(0),

@@ -11,6 +11,7 @@ import {
   sumMatchingCounts,
 } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
+import { getReportedRouteCounts } from '../../../base/model/reported-counts.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
 import { quoteRouteLabel } from '../../../base/util/format.ts';
 import { CLIENT_ERRORS_KEY, countAllRequests, countSymptom, countUnsuccessfulResponses } from '../recheck/symptom.ts';
@@ -108,9 +109,10 @@ const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string =
 
 /** Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. */
 export const findClientErrorEvidence = (
-  { responsesByStep: steps = [], counts }: Pick<MetricState, 'responsesByStep' | 'counts'>,
+  metric: Pick<MetricState, 'responsesByStep' | 'counts' | 'assumedProbeCounts'>,
   { dispersion, byRoute }: { readonly dispersion: number; readonly byRoute: boolean },
 ): SignalEvidence | null => {
+  const { responsesByStep: steps = [] } = metric;
   const canary = addRouteCounts(steps.map((step) => step.canary));
   const symptoms = listClientErrorSymptoms(canary, addRouteCounts(steps.map((step) => step.stable)), byRoute);
   const comparisons: ClientErrorComparison[] = [];
@@ -127,7 +129,7 @@ export const findClientErrorEvidence = (
   if (finding === undefined) return null;
   const { symptom } = finding;
   const where = symptom.route === null ? '' : ` on ${quoteRouteLabel(symptom.route)}`;
-  const shown = selectCountedResponses(counts, (each) => ({
+  const shown = selectCountedResponses(getReportedRouteCounts(metric), (each) => ({
     requests: countAllRequests(each),
     failures: countSymptom(each, symptom),
   }));

@@ -5,6 +5,7 @@ import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
+import { toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import { formatCount, formatRate, formatRatio, formatWeight, quoteRouteLabel } from '../../../base/util/format.ts';
 import { countAllRequests, sumScrapeReadings } from '../recheck/symptom.ts';
@@ -39,7 +40,7 @@ const findStableDegradation = (rollout: Rollout, metric: MetricState, isFinal: b
   if ((later.length < 2 && !isFinal) || hasPodFallenSick) return null;
   const [before, after] = [sumRequestCounts(earlier.map(countStable)), sumRequestCounts(later.map(countStable))];
   const staysHigh = later.every((step) => computeFailureRatio(countStable(step)) > computeFailureRatio(after) / 2);
-  const canary = metric.step.canary;
+  const canary = toReportedCounts(metric.step.canary);
   // An incident raises the canary's rate as much.
   const isOnlyStable = computeFailureRatio(canary) < computeFailureRatio(after) / CLEAR_CHANGE.factor;
   const dispersion = getCurrentDispersion(rollout, metric);

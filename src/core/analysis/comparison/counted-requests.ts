@@ -4,8 +4,10 @@
 import type { CountsByVersion, EvidenceStart, EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
+import { toReportedCounts, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
 import { formatDuration, formatVersionName } from '../../../base/util/format.ts';
 import { getOtherVersion, type VersionRole } from '../../../base/util/units.ts';
+import { subtractUserCounts } from '../counting/user-counts.ts';
 import type { AnalysisContext } from './scored-metric.ts';
 
 /** Records a test's totals before its first poll in a step. */
@@ -24,10 +26,8 @@ const countRequestsSinceStep = (
 ): CountsByVersion | null => {
   const before = totalsBeforeStep.find((entry) => entry.step === step)?.total;
   if (before === undefined) return null;
-  const subtract = (version: VersionRole): RequestCounts => ({
-    requests: total[version].requests - before[version].requests,
-    failures: total[version].failures - before[version].failures,
-  });
+  const subtract = (version: VersionRole): RequestCounts =>
+    toReportedCounts(subtractUserCounts(total[version], before[version]));
   return { canary: subtract('canary'), stable: subtract('stable') };
 };
 
@@ -56,7 +56,8 @@ export const selectShownCounts = (
   const firstStep = Math.min(firstStart?.startStep ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
   const sinceStep = start === null || start === firstStart ? firstStep : start.startStep;
   const counts = countRequestsSinceStep(stream, sinceStep);
-  if (counts === null) return { counts: stream.total, periodText: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
+  const total = toReportedCountsByVersion(stream.total);
+  if (counts === null) return { counts: total, periodText: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
 
   let period = sinceStep === step ? '' : ` since step ${sinceStep + 1}`;
   if (sinceStep > firstStep) period = ` since step ${sinceStep + 1}`;
@@ -65,7 +66,7 @@ export const selectShownCounts = (
     period = ` since ${formatVersionName(versionUnderTest)} took all traffic`;
   const other = getOtherVersion(versionUnderTest);
   if (sinceStep === firstStep || counts[other].requests > 0) return { counts, periodText: `${period}${warmUpNote}` };
-  const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? stream.total;
+  const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? total;
   return {
     counts: { ...counts, [other]: earlierCounts[other] },
     periodText: `${period}${warmUpNote} (${other} measured earlier)`,
@@ -73,7 +74,8 @@ export const selectShownCounts = (
 };
 
 /** After a recheck or a late scrape, the step's counts and the evidence can cover different parts of a step. */
-export const describePartOfStep = (shown: CountsByVersion, inStep: CountsByVersion, step: number): string => {
+export const describePartOfStep = (shown: CountsByVersion, stepCounts: MetricState['step'], step: number): string => {
+  const inStep = toReportedCountsByVersion(stepCounts);
   const countSurplus = (version: VersionRole): number => Math.round(shown[version].requests - inStep[version].requests);
   const surplus = countSurplus('canary') || (inStep.stable.requests > 0 ? countSurplus('stable') : 0);
   if (surplus === 0) return '';

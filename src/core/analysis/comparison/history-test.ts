@@ -2,6 +2,7 @@
 // does not fail, but its history has enough. An incident may have begun since, so a finding is always rechecked.
 
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import { toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatDuration, formatRate } from '../../../base/util/format.ts';
@@ -43,8 +44,9 @@ const compareWithHistory = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
   if (score < analysis.holdOdds || usualScore < 1) return null;
 
   const step = rollout.record.steps.length - 1;
-  const period = step > 0 ? ' over all steps' : describePartOfStep(stream.total, metric.step, step);
-  const rates = `${formatFailureRates(stream.total)}${period}. In the ${formatDuration(history.durationMs)} before the rollout, stable failed ${formatRate(past.failures, past.requests)}`;
+  const shown = toReportedCountsByVersion(stream.total);
+  const period = step > 0 ? ' over all steps' : describePartOfStep(shown, metric.step, step);
+  const rates = `${formatFailureRates(shown)}${period}. In the ${formatDuration(history.durationMs)} before the rollout, stable failed ${formatRate(past.failures, past.requests)}`;
   const explanation = `${rates}. Evidence score ${formatEvidenceScore(evidenceScore)} with that history; rollback threshold ${HISTORY_TEST.thresholdFactor * analysis.rollbackOdds}`;
   // The usual test needs no recheck, so it has until the end of the step.
   const isStepOver =

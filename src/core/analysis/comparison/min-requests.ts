@@ -4,6 +4,7 @@ import type { Evidence } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
+import { toReportedCounts } from '../../../base/model/reported-counts.ts';
 import { formatCount, formatDuration, formatRate, formatVersionName } from '../../../base/util/format.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 
@@ -62,15 +63,17 @@ const describeMissingRolloutRequests = (
   { analysis: { minRequests } }: StepContext,
 ): string | null => {
   const { subject, reference } = evidence;
-  const { failures, requests } = state.streams[0]?.total.canary ?? subject;
+  const users = state.streams[0]?.total.canary ?? subject;
   // The evidence includes requests that may have been probes, which must not stand in for users.
-  const comparedRequests = state.assumedScrapes === undefined ? subject.requests : Math.min(subject.requests, requests);
+  const comparedRequests =
+    state.assumedScrapes === undefined ? subject.requests : Math.min(subject.requests, users.requests);
   if (comparedRequests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
     return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
   if (comparedRequests < minRequests || reference.requests === 0)
     return `only ${formatCount(comparedRequests)} canary requests could be compared with stable in the whole rollout, and the analysis needs ${formatCount(minRequests)}`;
   const failsAll =
     subject.failures >= TOTAL_FAILURE_RATIO * comparedRequests && 2 * reference.failures < reference.requests;
+  const { failures, requests } = toReportedCounts(users);
   return spec.kind === 'counted' && failsAll
     ? `canary ${formatRate(failures, requests)}, but stable had too few requests for a comparison`
     : null;

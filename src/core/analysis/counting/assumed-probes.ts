@@ -2,7 +2,6 @@
 // not count them, that removes the canary's few successes and inflates its error rate. The canary has so little traffic
 // that it can often disprove the assumption. Until then, the comparison allows for a mistake while users are missing.
 
-import { REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
@@ -109,11 +108,12 @@ export const mayUsersHaveBeenSubtracted = ({ plan, analysis }: Rollout, name: st
  * is computed from the counts by route, which for an error metric also measure the traffic share and must not change.
  */
 export const withAssumedProbesAsUsers = (reading: ScrapeReading, kind: 'counted' | 'latency'): ScrapeReading => {
-  const { assumedProbes = 0, requests, counts } = reading;
-  if (assumedProbes === 0) return reading;
+  const { assumedProbes, requests, failures, counts } = reading;
+  if (assumedProbes === undefined) return reading;
   return {
     ...reading,
-    requests: requests + assumedProbes,
-    counts: kind === 'latency' ? addRouteCounts([counts, { [toCountKey(REQUESTS_KEY, '')]: assumedProbes }]) : counts,
+    requests: requests + assumedProbes.requests,
+    failures: failures.map((count, index) => count + (assumedProbes.failures[index] ?? 0)),
+    counts: kind === 'latency' ? addRouteCounts([counts, assumedProbes.counts]) : counts,
   };
 };

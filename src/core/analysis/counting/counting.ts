@@ -1,4 +1,4 @@
-import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { RequestCounts, UserCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, SuspectedCounterReset } from '../../../base/model/metric.ts';
 import type { VersionStatus } from '../../../base/model/observation.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
@@ -43,8 +43,8 @@ export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
    * This poll's requests and failures. For a latency metric, failures are the requests slower than its first bound.
    * `stepCounts` counts only the scrapes since the step began, and `totals` counts every scrape.
    */
-  readonly stepCounts: RequestCounts;
-  readonly totals: RequestCounts;
+  readonly stepCounts: UserCounts;
+  readonly totals: UserCounts;
   /** The requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
   readonly assumedScrapes: number;
   readonly scrapedPodCount: number;
@@ -132,7 +132,7 @@ export const countVersionRequests = (
     userTraffic.cursors,
     options,
   );
-  const totalCounts = sumScrapedCounts(readings);
+  const totalCounts = sumUserCounts(readings);
   const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
   // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
   // left out if they may come from the `load` input's generated requests.
@@ -148,7 +148,7 @@ export const countVersionRequests = (
       (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
     ),
     listedRoutes: converted.routes,
-    stepCounts: sumScrapedCounts(readings.filter(({ to }) => to > stepSince)),
+    stepCounts: sumUserCounts(readings.filter(({ to }) => to > stepSince)),
     totals:
       signals === undefined && generatedRequests === undefined
         ? addRequestCounts(totalCounts, firstScrapeCounts)
@@ -193,6 +193,12 @@ export const sumScrapedCounts = (
   requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),
   failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
 });
+
+export const sumUserCounts = (readings: readonly ScrapeReading[], stream = 0): UserCounts => {
+  const counts = sumScrapedCounts(readings, stream);
+  const probes = readings.flatMap(({ assumedProbes }) => assumedProbes ?? []);
+  return probes.length === 0 ? counts : { ...counts, assumedProbes: sumScrapedCounts(probes, stream) };
+};
 
 const classifyCounterDecreases = (
   metric: MetricState,

@@ -132,9 +132,21 @@ const mayClusterHaveChanged = (rollout: Rollout, metric: MetricState, period: Sh
 const toCanaryShare = ({ canary, stable }: ShareMeasurement['earlierRequests']): BasisPoints | null =>
   canary + stable === 0 ? null : Math.round((ALL_TRAFFIC * canary) / (canary + stable));
 
+const MAX_SHARE_UNCERTAINTY: BasisPoints = 200;
+
+/** Probes do not follow the weight, so the share is unknown if it depends on whether the app counts them. */
+const doesShareDependOnProbes = ({ step: { canary, stable } }: MetricState): boolean => {
+  const withoutProbes = toCanaryShare({ canary: canary.requests, stable: stable.requests });
+  const withProbes = toCanaryShare({
+    canary: canary.requests + (canary.assumedProbes?.requests ?? 0),
+    stable: stable.requests + (stable.assumedProbes?.requests ?? 0),
+  });
+  return Math.abs((withProbes ?? 0) - (withoutProbes ?? 0)) > MAX_SHARE_UNCERTAINTY;
+};
+
 /** Returns the canary's share of the requests at the current weight, or null if no period could be measured. */
 export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {
-  if (metric.shareMeasurement === undefined) return null;
+  if (metric.shareMeasurement === undefined || doesShareDependOnProbes(metric)) return null;
   const { earlierRequests, period } = metric.shareMeasurement;
   // A step does not wait for another poll, so its last scrapes count unless the cluster may have changed.
   const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.talliesSincePoll;

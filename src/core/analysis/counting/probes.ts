@@ -3,7 +3,7 @@
 
 import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
-import { type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
+import { addRouteCounts, type ScrapeReading, scaleRouteCounts, sumOverRoutes } from '../../../base/model/readings.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { getHttpStatusClass, isResponseStatus } from '../../../base/promql/statuses.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -117,6 +117,9 @@ const dropDisprovedProbes = (
   return probes.filter(({ route, isInferred }) => isInferred !== true || memory[`unprobed|${route}`] === undefined);
 };
 
+const countRequestsPerScrape = (scrapeCounting: Signals['scrapeCounting'], memory: PollMemory): number =>
+  scrapeCounting === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
+
 const subtractProbesAndScrapes = (
   reading: ScrapeReading,
   memory: PollMemory,
@@ -136,7 +139,7 @@ const subtractProbesAndScrapes = (
     if (memory['scrapes'] === undefined) markUsersAsSubtracted();
     memory['scrapes'] = [reading.to, 0];
   }
-  const perScrape = scrapeCounting === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
+  const perScrape = countRequestsPerScrape(scrapeCounting, memory);
   const probes = dropDisprovedProbes(expectedProbes, reading, memory, { pod, perScrape });
   let rest = reading;
   for (const route of new Set([...probes.map((probe) => probe.route), null])) {
@@ -202,6 +205,33 @@ const isGuessingScrapes = ({ scrapeCounting, areScrapesAssumed }: Signals, memor
   areScrapesAssumed === true || (scrapeCounting === 'maybe' && memory['scrapes'] === undefined);
 
 /**
+ * Returns the part of a subtraction that rests on the guess that the app counts its probes. That excludes a starting
+ * pod's 503s, and the scrapes that are proven or that an interval without requests would have disproved.
+ */
+const selectAssumedProbes = (
+  reading: ScrapeReading,
+  users: ScrapeReading,
+  { scrapeCounting, areScrapesAssumed }: Signals,
+  memory: PollMemory,
+): NonNullable<ScrapeReading['assumedProbes']> => {
+  const notReady = sumOverRoutes(reading.counts, FAILED_KEY) - sumOverRoutes(users.counts, FAILED_KEY);
+  const ready = subtractRequests(reading, notReady, null, NOT_READY_STATUS);
+  const scrapes =
+    areScrapesAssumed && scrapeCounting === 'counted' ? 0 : countRequestsPerScrape(scrapeCounting, memory);
+  const { requests, failures, counts } = subtractRequests(
+    ready,
+    Math.min(scrapes, ready.requests - users.requests),
+    null,
+    null,
+  );
+  return {
+    requests: Math.max(0, requests - users.requests),
+    failures: failures.map((count, index) => Math.max(0, count - (users.failures[index] ?? 0))),
+    counts: addRouteCounts([counts, scaleRouteCounts(users.counts, -1)]),
+  };
+};
+
+/**
  * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user
  * requests remain.
  */
@@ -217,14 +247,11 @@ export const withoutProbeRequests = (
   const periodicSignals = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, memory));
   const userReadings = readings.map((reading) => {
     let rest = subtractProbesAndScrapes(reading, memory, version, periodicSignals);
-    if (isGuessingProbes(signals, memory)) {
-      const assumedProbes =
-        reading.requests -
-        rest.requests -
-        (sumOverRoutes(reading.counts, FAILED_KEY) - sumOverRoutes(rest.counts, FAILED_KEY));
-      assumedScrapes += assumedProbes;
-      rest = { ...rest, assumedProbes };
-    } else if (rest.requests < reading.requests && isGuessingScrapes(signals, memory)) assumedScrapes += 1;
+    if (isGuessingProbes(signals, memory))
+      rest = { ...rest, assumedProbes: selectAssumedProbes(reading, rest, periodicSignals, memory) };
+    const assumedProbes = rest.assumedProbes?.requests ?? 0;
+    const isScrapeAssumed = rest.requests + assumedProbes < reading.requests && isGuessingScrapes(signals, memory);
+    assumedScrapes += assumedProbes + Number(isScrapeAssumed);
     return smokeRequests === undefined ? rest : subtractSmokeTestRequests(rest, memory, smokeRequests, signals);
   });
   return { readings: userReadings, cursors: memory, assumedScrapes };

@@ -32,9 +32,9 @@ export const addScrapesToTimeline = (
   const periods = readings.map((reading) => ({
     from: Math.min(reading.to - 1, Math.max(reading.from, reading.to - maxIntervalMs)),
     to: reading.to,
-    // The sum and the failures are whole, so requests that only may be probes must stay in the count too.
-    count: reading.requests + (reading.assumedProbes ?? 0),
-    failures: reading.failures[0] ?? 0,
+    // Like every reported rate, the chart keeps the requests that only may be probes.
+    count: reading.requests + (reading.assumedProbes?.requests ?? 0),
+    failures: (reading.failures[0] ?? 0) + (reading.assumedProbes?.failures[0] ?? 0),
     sum: sumLatency(reading),
   }));
   return addToTimeline(timeline, version, periods);

@@ -17,7 +17,6 @@ import {
   withoutProvisionalEvidence,
 } from '../comparison/comparing.ts';
 import { markStepStartInTotals } from '../comparison/counted-requests.ts';
-import { addRequestCounts } from '../comparison/evidence.ts';
 import { type EvidenceSpec, getMetricCalibration } from '../comparison/verdict.ts';
 import { trackSharedDegradation } from '../recheck/overload.ts';
 import {
@@ -27,7 +26,7 @@ import {
   recordFailureBurstsOfTestedVersion,
 } from '../service/overdispersion.ts';
 import { checkAssumedProbes } from './assumed-probes.ts';
-import { type CountingOptions, countVersionRequests, type PollCounts, sumScrapedCounts } from './counting.ts';
+import { type CountingOptions, countVersionRequests, type PollCounts, sumUserCounts } from './counting.ts';
 import { countScrapesPerPod } from './direct-scrape.ts';
 import { closeUncountedGap } from './gap.ts';
 import type { CountingGap } from './increments.ts';
@@ -48,6 +47,7 @@ import { findStableUpdateWindow } from './stable-update.ts';
 import { countStepTraffic } from './step-traffic.ts';
 import { addScrapesToTimeline } from './timeline.ts';
 import { recordRequestsForTrafficShare, updateObservedTrafficShare } from './traffic-share.ts';
+import { addUserCounts } from './user-counts.ts';
 
 const MAX_TRACKED_PODS = 50;
 /** Pod names are truncated to this length, because they come from an untrusted metric label. */
@@ -380,11 +380,11 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
     ...stream,
     total: {
       ...stream.total,
-      [version]: addRequestCounts(stream.total[version], sumScrapedCounts(pollCounts.analysedReadings, index)),
+      [version]: addUserCounts(stream.total[version], sumUserCounts(pollCounts.analysedReadings, index)),
     },
   })),
-  step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.stepCounts) },
-  total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.totals) },
+  step: { ...metric.step, [version]: addUserCounts(metric.step[version], pollCounts.stepCounts) },
+  total: { ...metric.total, [version]: addUserCounts(metric.total[version], pollCounts.totals) },
   ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
   ...(pollCounts.podsWithCounterDrop.length > 0 && { hasCounterDrop: true }),
   ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasOverSubtracted: true }),
@@ -395,13 +395,21 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
 });
 
 const accumulateRouteCounts = (
-  { counts }: MetricState,
+  { counts, assumedProbeCounts }: MetricState,
   version: VersionRole,
   readings: readonly ScrapeReading[],
-): Pick<MetricState, 'counts'> => {
-  const before = counts ?? { stable: {}, canary: {} };
+): Pick<MetricState, 'counts' | 'assumedProbeCounts'> => {
+  const add = (
+    sums: MetricState['counts'],
+    added: readonly Pick<ScrapeReading, 'counts'>[],
+  ): NonNullable<MetricState['counts']> => {
+    const before = sums ?? { stable: {}, canary: {} };
+    return { ...before, [version]: addRouteCounts([before[version], ...added.map((reading) => reading.counts)]) };
+  };
+  const probes = readings.flatMap(({ assumedProbes }) => assumedProbes ?? []);
   return {
-    counts: { ...before, [version]: addRouteCounts([before[version], ...readings.map((reading) => reading.counts)]) },
+    counts: add(counts, readings),
+    ...(probes.length > 0 && { assumedProbeCounts: add(assumedProbeCounts, probes) }),
   };
 };
 

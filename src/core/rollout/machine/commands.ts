@@ -1,5 +1,5 @@
 import type { RolloutCommand } from '../../../base/model/command.ts';
-import type { Reason } from '../../../base/model/reason.ts';
+import { createAbortReason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
@@ -182,7 +182,7 @@ export const skipRemainingSteps = (rollout: Rollout, now: Ms): Rollout =>
   enterPhaseAfterSteps(dropCancellableEffects(updateStepRecord(rollout, now, 'skipped')), now);
 
 const abortRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
-  const reason: Reason = { code: 'aborted-by-user', text: `Aborted by ${by}`, metric: null };
+  const reason = createAbortReason(by);
   if (rollout.promotion.committedAt === null) return rollBackOrHalt(rollout, reason, now);
   // Once the promotion has begun, the effect of `abort` depends on the version that stable runs, so the stable
   // Deployment is read first.

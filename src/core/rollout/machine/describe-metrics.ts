@@ -1,5 +1,6 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
+import { getReportedRouteCounts, toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatNumber, formatRate } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
@@ -36,11 +37,9 @@ export const describeMetricState = (rollout: Rollout, state: MetricState, now: M
 };
 
 /** Returns null without current data. The counts behind a quantile end when stable is updated. */
-const formatP99Latencies = (
-  rollout: Rollout,
-  spec: PlannedMetric,
-  { counts, noDataSince, step }: MetricState,
-): string | null => {
+const formatP99Latencies = (rollout: Rollout, spec: PlannedMetric, state: MetricState): string | null => {
+  const { noDataSince, step } = state;
+  const counts = getReportedRouteCounts(state);
   const isCurrent = noDataSince === null && step.canary.requests > 0 && getVersionUnderTest(rollout) === 'canary';
   if (spec.kind !== 'latency' || counts === undefined || !isCurrent) return null;
   const canary = formatLatencyQuantile(spec, counts.canary, 0.99);
@@ -66,7 +65,7 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
   const slowSuffix = spec.kind === 'latency' ? ' slow' : '';
   const rates: string[] = [];
   for (const version of versions) {
-    const { requests, failures } = state.step[version];
+    const { requests, failures } = toReportedCounts(state.step[version]);
     const atLeast = state.lacksLatencyBound && version === state.versionUnderTest ? 'at least ' : '';
     if (requests > 0) rates.push(`${version} ${atLeast}${formatRate(failures, requests)}${slowSuffix}`);
     else if (isVersionRouted(rollout, version)) rates.push(`${version} ${missingText}`);

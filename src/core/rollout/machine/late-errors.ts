@@ -2,6 +2,7 @@
 // fail, so a promotion would end in green without a word about it.
 
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
+import { toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatRate, formatRatio } from '../../../base/util/format.ts';
 import { addRequestCounts, computeFailureRatio } from '../../analysis/samples.ts';
@@ -14,7 +15,7 @@ export const describeLateErrors = ({ plan, analysis, record }: Rollout): string 
   for (const { name, step } of analysis.metrics) {
     if (!plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted')) continue;
     const before = record.steps.at(-1)?.metrics.find((metric) => metric.name === name)?.canary ?? null;
-    const counts = addRequestCounts(step.canary, step.stable);
+    const counts = addRequestCounts(toReportedCounts(step.canary), toReportedCounts(step.stable));
     if (before === null || counts.failures < MIN_FAILURES) continue;
     if (computeFailureRatio(counts) < before + MIN_ERROR_RATE_RISE) continue;
     return `${getMetricTitle(plan.metrics, name)}: ${formatRate(counts.failures, counts.requests)} of requests failed after stable was updated, up from ${formatRatio(before)} in the last step. Unless an incident explains this, run \`command: rollback\``;

@@ -1,5 +1,6 @@
 import type { CountsByVersion, RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { toReportedCounts, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { VerificationLevel } from '../../../base/model/traffic.ts';
@@ -7,7 +8,13 @@ import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatTime } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency } from '../../analysis/figures.ts';
-import { addRequestCounts, computeFailureRatio, getVersionUnderTest, sanitiseCounts } from '../../analysis/samples.ts';
+import {
+  addRequestCounts,
+  computeFailureRatio,
+  getVersionUnderTest,
+  sanitiseCounts,
+  subtractUserCounts,
+} from '../../analysis/samples.ts';
 import { listLogsStepMetrics } from './logs.ts';
 import { computeObservedShare, estimateTrafficShare } from './observed-share.ts';
 
@@ -100,7 +107,13 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     const unit = unitMs === null ? spec.unit : 'ms';
     return { ...common, canary: null, stable: null, ...values, unit, requests: null, failures: null };
   }
-  return { ...common, unit: null, ...toStepCounts(metric.step) };
+  const { requests, assumedProbes } = metric.step.canary;
+  return {
+    ...common,
+    unit: null,
+    ...toStepCounts(toReportedCountsByVersion(metric.step)),
+    ...(assumedProbes && { minCanaryUserRequests: Math.round(requests) }),
+  };
 };
 
 /** Counts are rounded, because subtracting probes or an earlier job's requests can leave fractions. */
@@ -138,10 +151,10 @@ export const addGapToEndedStep = (rollout: Rollout, before: readonly MetricState
     const addGap = (version: VersionRole): RequestCounts => {
       const counted = { requests: requests[version], failures: failures[version] };
       if (!isGapInStep(version)) return counted;
-      return addRequestCounts(counted, {
-        requests: current.total[version].requests - earlier.total[version].requests,
-        failures: current.total[version].failures - earlier.total[version].failures,
-      });
+      return addRequestCounts(
+        counted,
+        toReportedCounts(subtractUserCounts(current.total[version], earlier.total[version])),
+      );
     };
     const since = earlier.uncountedSince?.canary ?? earlier.uncountedSince?.stable ?? 0;
     const verdict = { verdict: 'ignored', odds: null, explanation: `not analysed after ${formatTime(since)}` } as const;

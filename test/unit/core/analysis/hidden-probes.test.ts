@@ -4,7 +4,7 @@ import type { Signals } from '../../../../src/base/model/signals.ts';
 import type { EvidenceSpec } from '../../../../src/core/analysis/comparison/scored-metric.ts';
 import { inferHiddenProbes } from '../../../../src/core/analysis/service/hidden-probes.ts';
 import { detectWhetherScrapesAreCounted } from '../../../../src/core/analysis/service/user-history.ts';
-import { withCountedScrapes } from '../../../../src/preflight/preset-signals.ts';
+import { withCountedScrapes, withProvenProbes } from '../../../../src/preflight/preset-signals.ts';
 import { createRandomStream } from '../../../sandbox/random.ts';
 
 const SIGNALS: Signals = {
@@ -97,4 +97,17 @@ test.each([
     ...SIGNALS,
     ...expected,
   });
+});
+
+test.each([
+  ['http: latency', 'path', 'readyz', undefined],
+  ['http: latency', 'path', 'root', true],
+  ['http: latency', 'endpoint', 'health', true],
+  ['linkerd: latency', 'path', '/readyz', true],
+])('with a series of %s that has %s="%s", areProbesAssumed is %s', (metric, label, value, expected) => {
+  const requests = [{ id: JSON.stringify([[label, value]]), pod: 'a', points: [] }];
+  const history: Sample = { metric, version: 'stable', kind: 'counters', requests, failures: [] };
+  const errors = { name: 'http: failures', signals: { ...SIGNALS, areProbesAssumed: true } } as EvidenceSpec;
+
+  expect(withProvenProbes(errors, [history]).signals?.areProbesAssumed).toBe(expected);
 });

@@ -151,7 +151,7 @@ export const loadStage: StageDefinition = defineStage('load', 'metric-no-data', 
 });
 
 /**
- * Formats the error rates of the generated requests for the log, as in `Error rate under load so far: canary 0% (0/300), stable
+ * Formats the error rates of the generated requests for the log, as in `load errors so far: canary 0% (0/300), stable
  * 0% (0/300)`. Returns '' before the first round.
  */
 export const describeLoadErrorRates = ({ checks: { load } }: Rollout): string =>

@@ -9,6 +9,7 @@ import { createListRef, type ListRef } from '../../../../base/kube/refs.ts';
 import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { ControllerCheck } from '../../../../base/model/controller.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
+import { createAbortReason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { asCount, asRecordArray, asString, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { createOutcomeReason, getStringAtPointer, sanitizeControllerMessage } from '../shared.ts';
@@ -85,7 +86,7 @@ export const explainRolloutAbort = (snapshot: ControllerSnapshot, title: string)
   const cause = sanitizeControllerMessage(/^Rollout aborted update to revision \d+: (.+)/s.exec(message)?.[1] ?? '');
   const failedCheck = listLatestAnalysisRunResults(snapshot).find(({ verdict }) => verdict === 'failed');
   if (cause === '') {
-    if (failedCheck === undefined) return createOutcomeReason('aborted-by-user', `Aborted by a user in ${title}`);
+    if (failedCheck === undefined) return createAbortReason(`a user in ${title}`);
     const text = `${title} reports that ${failedCheck.name} failed (${failedCheck.explanation})`;
     return createOutcomeReason('metric-failed', text, failedCheck.name);
   }

@@ -1,0 +1,30 @@
+// The counts behind a reported rate. Requests that were subtracted as probes without proof are added back, because a
+// wrong guess would overstate the rate. A version without users gets no rate from its probes.
+
+import type { VersionRole } from '../util/units.ts';
+import { REQUESTS_KEY } from './count-keys.ts';
+import type { CountsByVersion, RequestCounts, UserCounts } from './evidence.ts';
+import type { MetricState } from './metric.ts';
+import { addRouteCounts, type RouteCounts, sumOverRoutes } from './readings.ts';
+
+export const toReportedCounts = ({ requests, failures, assumedProbes }: UserCounts): RequestCounts =>
+  assumedProbes === undefined || requests === 0
+    ? { requests, failures }
+    : { requests: requests + assumedProbes.requests, failures: failures + assumedProbes.failures };
+
+export const toReportedCountsByVersion = (counts: Readonly<Record<VersionRole, UserCounts>>): CountsByVersion => ({
+  canary: toReportedCounts(counts.canary),
+  stable: toReportedCounts(counts.stable),
+});
+
+export const getReportedRouteCounts = ({
+  counts,
+  assumedProbeCounts,
+}: Pick<MetricState, 'counts' | 'assumedProbeCounts'>): MetricState['counts'] => {
+  if (counts === undefined || assumedProbeCounts === undefined) return counts;
+  const addProbes = (version: VersionRole): RouteCounts =>
+    sumOverRoutes(counts[version], REQUESTS_KEY) === 0
+      ? counts[version]
+      : addRouteCounts([counts[version], assumedProbeCounts[version]]);
+  return { canary: addProbes('canary'), stable: addProbes('stable') };
+};
