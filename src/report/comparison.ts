@@ -8,12 +8,12 @@ import type { MetricState } from '../base/model/metric.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { LatencySpec } from '../base/model/metric-spec.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
-import { getReportedRouteCounts, toReportedCounts } from '../base/model/reported-counts.ts';
+import { computeAssumedProbeShare, getReportedRouteCounts, toReportedCounts } from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isClientError } from '../base/promql/statuses.ts';
 import { formatRate, formatWeight } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
-import { formatLatencyQuantile, formatMeanLatency } from '../core/analysis/figures.ts';
+import { formatLatencyQuantile, formatMeanLatency, wereProbesDisproved } from '../core/analysis/figures.ts';
 import { sumLoadCounts } from '../core/analysis/load.ts';
 import { inlineText } from './inline.ts';
 import { renderMarkdownTable } from './markdown-table.ts';
@@ -70,6 +70,13 @@ const buildErrorRows = (rollout: Rollout, metric: MetricState): readonly Compari
   ];
 };
 
+/** Probes are fast, so with more of them a slow version could show a lower median than the other. */
+const MAX_PROBE_SHARE_FOR_MEDIAN = 0.25;
+
+const mayProbesDistortMedian = ({ total, cursors }: MetricState): boolean =>
+  !wereProbesDisproved(cursors) &&
+  Object.values(total).some((counts) => computeAssumedProbeShare(counts) > MAX_PROBE_SHARE_FOR_MEDIAN);
+
 /** Returns no rows if the histogram's unit is unknown. */
 export const buildLatencyRows = (
   { plan, reason }: Rollout,
@@ -79,11 +86,12 @@ export const buildLatencyRows = (
   const counts = getReportedRouteCounts(metric);
   if (counts === undefined) return [];
   const title = getMetricTitle(plan.metrics, spec.name);
-  const quantiles = [50, 99].flatMap((percentile) =>
-    buildRow(`${title} p${percentile}`, (version) => formatLatencyQuantile(spec, counts[version], percentile / 100)),
-  );
+  const buildQuantileRow = (percentile: number): readonly ComparisonRow[] =>
+    buildRow(`${title} p${percentile}`, (version) => formatLatencyQuantile(spec, counts[version], percentile / 100));
+  const median = mayProbesDistortMedian(metric) ? [] : buildQuantileRow(50);
+  const quantiles = [...median, ...buildQuantileRow(99)];
   // A median that is known only by its bucket says little, and a slowdown within one bucket shows only in the mean.
-  const needsMean = reason?.metric === spec.name || !/^[\d.,]+ ms$/.test(quantiles[0]?.canary ?? '');
+  const needsMean = reason?.metric === spec.name || !/^[\d.,]+ ms$/.test(median[0]?.canary ?? '');
   if (!needsMean) return quantiles;
   return [...quantiles, ...buildRow(`${title}, mean`, (version) => formatMeanLatency(spec, counts[version]))];
 };

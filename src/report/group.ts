@@ -88,7 +88,7 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
       const harm = member && countCanaryRequestsAndFailures(member);
       if (!harm?.requests) return inlineText``;
       // The uncounted requests could raise the rate or lower it, so it is no bound.
-      return inlineText`${formatRate(harm.failures, harm.requests)}${harm.isLowerBound ? ' of those counted' : ''}`;
+      return inlineText`${formatRate(harm.failures, harm.reportedRequests)}${harm.isLowerBound ? ' of those counted' : ''}`;
     },
   };
   return buildReportSection(null, [renderGroupTable(rows, [errorsColumn])]);

@@ -4,6 +4,7 @@ import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
+import { toReportedCounts } from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
@@ -18,6 +19,8 @@ const NEGLIGIBLE_SHARE = 0.01;
 export interface CanaryHarm {
   readonly requests: number;
   readonly failures: number;
+  /** The requests behind the reported error rate, which include any assumed probes. */
+  readonly reportedRequests: number;
   /** True if some of the canary's requests may not have been counted. */
   readonly isLowerBound: boolean;
   /** True if the uncounted requests may include failures. */
@@ -103,7 +106,14 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
  */
 export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | null => {
   if (rollout.traffic.firstTrafficAt === null)
-    return { requests: 0, failures: 0, isLowerBound: false, mayLackFailures: false, unansweredRequests: null };
+    return {
+      requests: 0,
+      failures: 0,
+      reportedRequests: 0,
+      isLowerBound: false,
+      mayLackFailures: false,
+      unansweredRequests: null,
+    };
   const harms = rollout.analysis.metrics
     .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
     .map((metric): CanaryHarm => {
@@ -116,6 +126,7 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
       return {
         requests,
         failures: Math.min(requests, Math.round(countFailedUserRequests(rollout, metric))),
+        reportedRequests: Math.round(toReportedCounts(metric.total.canary).requests),
         isLowerBound: mayLackFailures || mayHaveSubtractedUsers(metric),
         mayLackFailures,
         unansweredRequests,
@@ -179,15 +190,15 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
       : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
   }
   if (rollout.reason?.cause === 'unanswered')
-    return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
+    return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${formatCount(harm.reportedRequests)} counted requests, ${failures} failed.`;
   if (harm.mayLackFailures && harm.requests === 0)
     return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}, because none of the canary's requests was counted.`;
   if (harm.failures === 0 && mayCanaryHaveLostPods(rollout))
-    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} None of the ${requests} counted requests failed.`;
+    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} None of the ${formatCount(harm.reportedRequests)} counted requests failed.`;
   if (harm.mayLackFailures && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))
-    return inlineText`${boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${failures} of ${requests} counted requests failed`)} on the canary. The metric may also count failed probes, for example while a pod shuts down.`;
+    return inlineText`${boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${failures} of ${sent} requests failed`)} on the canary. The metric may also count failed probes, for example while a pod shuts down.`;
   const failedText = `${harm.mayLackFailures ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
   // The verdict has smaller counts of the same metric, so the sentence says how the two differ.
   const period = rollout.reason?.code === 'metric-failed' ? ', including those after the verdict' : '';

@@ -12,7 +12,12 @@ import {
   sumMatchingCounts,
   sumOverRoutes,
 } from '../base/model/readings.ts';
-import { getReportedRouteCounts } from '../base/model/reported-counts.ts';
+import {
+  computeAssumedProbeShare,
+  formatProbeCondition,
+  getReportedRouteCounts,
+  hasNotableAssumedProbes,
+} from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
@@ -25,6 +30,7 @@ import {
   getMsPerHistogramUnit,
   listRouteLatencies,
   RELEVANT_SLOWDOWN,
+  wereProbesDisproved,
 } from '../core/analysis/figures.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
@@ -184,14 +190,14 @@ const formatServedVersusExpected = (served: number, expectedCount: number): stri
 
 const warnIfCanaryServedTooFew = (
   { plan, reason }: Rollout,
-  { traffic, hasCounterDrop }: MetricState,
+  { traffic, hasCounterDrop, total }: MetricState,
 ): InlineText | null => {
   const isCanarySilent = reason?.cause === 'unanswered' || reason?.cause === 'no-users';
   if (traffic === undefined || hasCounterDrop === true || isCanarySilent) return null;
   if (hasStickySessions(plan.target)) return null;
   const { answered, due } = countExpectedRequests(traffic, plan);
   return isRequestCountUnexpected(answered, due) && answered < 0.75 * due
-    ? inlineText`⚠️ The canary served ${formatServedVersusExpected(answered, due)}. The others bypass the route, stay on stable through sticky sessions or keep-alive connections, or get no response.`
+    ? inlineText`⚠️ The canary served ${formatServedVersusExpected(answered, due)}${formatProbeCondition({ total })}. The others bypass the route, stay on stable through sticky sessions or keep-alive connections, or get no response.`
     : null;
 };
 
@@ -225,14 +231,10 @@ const warnIfCanaryServedTooMany = (
     : inlineText`⚠️ The canary served ${formatServedVersusExpected(excess.answered, excess.due)}${excess.where}. A single client with a keep-alive connection may have caused the failures.`;
 };
 
-/** Below this share of the canary's requests, a wrong assumption about probes hardly changes its rates. */
-const MIN_NOTABLE_PROBE_SHARE = 0.15;
-
-const describeAssumedProbes = ({ phase }: Rollout, { total: { canary } }: MetricState): InlineText | null => {
-  const probes = canary.assumedProbes?.requests ?? 0;
-  if (canary.requests === 0 || probes < MIN_NOTABLE_PROBE_SHARE * canary.requests) return null;
+const describeAssumedProbes = ({ phase }: Rollout, { total: { canary }, cursors }: MetricState): InlineText | null => {
+  if (canary.requests === 0 || !hasNotableAssumedProbes(canary) || wereProbesDisproved(cursors)) return null;
   if (isPromotedOrPassed(phase) && canary.failures === 0) return null;
-  return inlineText`The rates may include health probes, because the metric has no path label. If the app counts them, they are about ${formatRatio(probes / (probes + canary.requests))} of the canary's requests, and the rates for users are higher. If it does not, add ${inlineCode('exclude-probes: false')} to the preset.`;
+  return inlineText`Up to ${formatRatio(computeAssumedProbeShare(canary))} of the canary's requests may be health probes, because the metric has no path label. If the app counts probes, users saw a higher error rate and latency. If it does not, add ${inlineCode('exclude-probes: false')} to the preset.`;
 };
 
 /** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */

@@ -28,3 +28,17 @@ export const getReportedRouteCounts = ({
       : addRouteCounts([counts[version], assumedProbeCounts[version]]);
   return { canary: addProbes('canary'), stable: addProbes('stable') };
 };
+
+/** Returns the highest share of the counted requests that may have been probes. */
+export const computeAssumedProbeShare = ({ requests, assumedProbes }: UserCounts): number =>
+  assumedProbes?.requests ? assumedProbes.requests / (assumedProbes.requests + requests) : 0;
+
+/** Below this share, a wrong guess about probes hardly changes a figure. */
+const MIN_NOTABLE_PROBE_SHARE = 0.1;
+
+export const hasNotableAssumedProbes = (counts: UserCounts): boolean =>
+  computeAssumedProbeShare(counts) >= MIN_NOTABLE_PROBE_SHARE;
+
+/** Returns a clause to append to a statement about the canary's users, which leaves the assumed probes out. */
+export const formatProbeCondition = ({ total }: Pick<MetricState, 'total'>): string =>
+  hasNotableAssumedProbes(total.canary) ? ', if the app counts its health probes' : '';

@@ -10,5 +10,6 @@ export {
 } from './comparison/slowdown.ts';
 export { countExpectedRequests } from './comparison/unanswered.ts';
 export { formatFailureRates, OTHER_BUCKETS_NOTE, POD_NAME_PATTERN } from './comparison/verdict-text.ts';
+export { wereProbesDisproved } from './counting/assumed-probes.ts';
 export { hasUncountedCanaryGap } from './counting/gap.ts';
 export { hasTooManyFalsePositives } from './forecast/backtest.ts';

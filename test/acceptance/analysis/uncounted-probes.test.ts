@@ -1,4 +1,4 @@
-// A busy app without a path label does not show whether it counts its probes. The audit checks the figures either way.
+// A busy app without a path label does not show whether it counts its probes.
 import { describe, expect, test } from 'vitest';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
@@ -42,3 +42,13 @@ test.each([true, false])(
     expect(observedShare).toEqual(countsProbes ? null : expect.closeTo(80, -1));
   },
 );
+
+test("keeps the probes of a recheck at weight 0 out of a slow canary's figures", async () => {
+  const change: Scenario['change'] = (_response, { isNew }) => (isNew ? { ms: 400, harmed: true } : null);
+
+  const { run } = await runAppScenario({ ...APP, countsProbes: true, change }, 1);
+
+  // At 5%, about half of the canary's requests are probes.
+  expect(Number(/Latency, mean \| (\d+)/.exec(run.summary)?.[1])).toBeGreaterThan(160);
+  expect(run.summary).not.toContain('Latency p50');
+});

@@ -124,7 +124,7 @@ export const compareCanaryAndStableScrapes = (
   const state = { ...withSickPod, podAges, podHistory };
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (isWithdrawingCanary(rollout) || isCountingMatchStep(rollout) || isOneSided) {
-    const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
+    const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings.map(toComparedReading));
     return {
       ...addScrapePairsToEvidence(rollout, spec, state, pairs),
       recentScrapes: dropExpiredScrapes(rollout, readings, NO_RECENT_READINGS, null),

@@ -5,7 +5,7 @@ import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
-import { toReportedCounts } from '../../../base/model/reported-counts.ts';
+import { formatProbeCondition, toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import { formatCount, formatRate, formatRatio, formatWeight, quoteRouteLabel } from '../../../base/util/format.ts';
 import { countAllRequests, sumScrapeReadings } from '../recheck/symptom.ts';
@@ -84,7 +84,8 @@ const findVanishedRoute = ({ record }: Rollout, metric: MetricState): Concern | 
 const MAX_UNEXCLUDED_ERROR_RATE = 0.05;
 
 /** Reports an error rate whose 95% upper bound is far above stable's. The bound is Wilson's. */
-const findWeakEvidence = ({ total: { canary, stable } }: MetricState): Concern | null => {
+const findWeakEvidence = (metric: MetricState): Concern | null => {
+  const { canary, stable } = metric.total;
   const { requests, failures } = canary;
   if (requests < 1) return null;
   const z = 1.645;
@@ -93,7 +94,7 @@ const findWeakEvidence = ({ total: { canary, stable } }: MetricState): Concern |
   if (upperBound - computeFailureRatio(stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
   return {
     kind: 'weak-evidence',
-    text: `The canary's ${formatCount(requests)} requests do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}. Lengthen \`interval\` or add \`load\` to detect more`,
+    text: `The canary's ${formatCount(requests)} requests do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}${formatProbeCondition(metric)}. Lengthen \`interval\` or add \`load\` to detect more`,
   };
 };
 

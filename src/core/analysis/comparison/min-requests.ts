@@ -41,7 +41,8 @@ const describeMissingStepRequests = (
   const stepRequests = state.step[versionUnderTest].requests;
   const describeShortage = (count: number): string =>
     `${formatVersionName(versionUnderTest)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
-  if (stepRequests < minRequests) return describeShortage(stepRequests);
+  const probesNote = state.step[versionUnderTest].assumedProbes?.requests ? ', not counting possible probes' : '';
+  if (stepRequests < minRequests) return `${describeShortage(stepRequests)}${probesNote}`;
   if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
   const current =
     step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.startStep === step);

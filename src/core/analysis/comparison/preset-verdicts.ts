@@ -4,6 +4,7 @@
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
+import { formatProbeCondition } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled, type PresetFailureCause, type Signals } from '../../../base/model/signals.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -46,12 +47,7 @@ const MAX_STRAY_PROBES = 3;
 /**
  * Prevents a pass if hardly any canary request succeeded, even when there are too few requests for a statistical test.
  */
-const checkCanaryHasSuccesses: SignalCheck = ({
-  rollout,
-  spec,
-  signals,
-  metricState: { counts, assumedProbeCounts },
-}) => {
+const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metricState: { counts, total } }) => {
   if (counts === undefined || !isPresetCheckEnabled(signals, 'client-errors')) return null;
   const countUnsuccessful = (versionCounts: RouteCounts): RequestCounts => ({
     requests: countAllRequests(versionCounts),
@@ -61,8 +57,7 @@ const checkCanaryHasSuccesses: SignalCheck = ({
   const successes = canary.requests - canary.failures;
   const hasHardlyAnySuccess = successes <= MAX_STRAY_PROBES && canary.failures > 5 * successes;
   if (!hasHardlyAnySuccess || 2 * stable.failures >= stable.requests) return null;
-  const condition = assumedProbeCounts === undefined ? '' : ', if the app counts its health probes';
-  const explanation = `hardly any request to the canary succeeded${condition}. 3xx, 4xx and 5xx: ${formatFailureRates({ canary, stable })}`;
+  const explanation = `hardly any request to the canary succeeded${formatProbeCondition({ total })}. 3xx, 4xx and 5xx: ${formatFailureRates({ canary, stable })}`;
   // With `route: selector`, the test for client errors can never decide, because it needs traffic on both versions at
   // once. All users are on the canary, so the metric fails now instead of waiting for that test.
   return usesStableBaseline(rollout, spec) && canary.requests >= rollout.plan.analysis.minRequests

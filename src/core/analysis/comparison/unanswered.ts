@@ -6,6 +6,7 @@ import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Doubt } from '../../../base/model/recheck.ts';
+import { formatProbeCondition } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -256,7 +257,7 @@ export const findUnansweredEvidence = (
     evidenceScore: Math.exp(Math.min(isMeasured ? MAX_LOG_ODDS : 0, logOdds)),
     needsMoreTime: rollout.phase === 'progressing' && logOdds > minLogOddsToHold,
     failures: due - answered,
-    explanation: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,
+    explanation: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests${formatProbeCondition(metric)}. ${cause}`,
     symptom: {
       signal: 'unanswered',
       countKind: REQUESTS_KEY,

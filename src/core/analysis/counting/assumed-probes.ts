@@ -3,11 +3,13 @@
 // that it can often disprove the assumption. Until then, the comparison allows for a mistake while users are missing.
 
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
+import { findRunningControl } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { ALL_TRAFFIC, type VersionRole } from '../../../base/util/units.ts';
 import { countExpectedRequests } from '../comparison/unanswered.ts';
 import { getMetricCalibration } from '../comparison/verdict.ts';
 import { listPodIntervals } from '../service/history.ts';
@@ -74,8 +76,10 @@ export const checkAssumedProbes = (
   return isDisproved ? { ...cursors, [DISPROVED_KEY]: [stage.since, 0] } : cursors;
 };
 
+export const wereProbesDisproved = (cursors: Cursors): boolean => cursors[DISPROVED_KEY] !== undefined;
+
 export const isGuessingProbes = ({ areProbesAssumed }: Signals, cursors: Cursors): boolean =>
-  areProbesAssumed === true && cursors[DISPROVED_KEY] === undefined;
+  areProbesAssumed === true && !wereProbesDisproved(cursors);
 
 /** An app that leaves its probes out of its metrics is not assumed to count its scrapes either. */
 export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors): Signals => {
@@ -84,6 +88,23 @@ export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors):
   if (!signals.areScrapesAssumed) return { ...signals, probes };
   const { directScrape: _unused, areScrapesAssumed: _disproved, ...certain } = signals;
   return { ...certain, probes, scrapeCounting: 'not-counted' };
+};
+
+/** False if the route sent the version no traffic between two scrapes, so that its probes cannot have been users. */
+export const mayHaveHadTraffic = (
+  { plan, record: { weightChanges = [] }, analysis, traffic: { desired } }: Rollout,
+  version: VersionRole,
+  { from, to }: ScrapeReading,
+): boolean => {
+  // The recorded weights do not cover these kinds of traffic.
+  if (plan.controller !== undefined || desired.mirror > 0 || desired.headerRouting !== null) return true;
+  if (findRunningControl(analysis)?.servedSince !== undefined) return true;
+  const firstWeight = weightChanges.findLast(({ at }) => at <= from)?.weight ?? 0;
+  const laterWeights = weightChanges.filter(({ at }) => at > from && at <= to).map(({ weight }) => weight);
+  // The desired weight may be in effect before it is confirmed and recorded.
+  return [firstWeight, ...laterWeights, desired.canary].some(
+    (weight) => weight !== (version === 'canary' ? 0 : ALL_TRAFFIC),
+  );
 };
 
 /** This is below a half, because the expected number comes from stable, which then lacks users too. */

@@ -84,6 +84,7 @@ export interface CountingOptions extends NewSeriesOptions {
   readonly signals?: Signals | undefined;
   /** The requests that the action's own smoke tests sent. */
   readonly smokeRequests?: SmokeTestRequests | undefined;
+  readonly mayHaveHadTraffic?: (reading: ScrapeReading) => boolean;
   readonly stableUpdate?: StableUpdateWindow | null;
   /**
    * True if a router counts the version's requests, and the version may have had weight 0 since it had traffic. Envoy

@@ -19,6 +19,7 @@ export interface SmokeTestRequests {
 interface ProbeOptions {
   readonly version: VersionRole;
   readonly signals?: Signals | undefined;
+  readonly mayHaveHadTraffic?: (reading: ScrapeReading) => boolean;
   readonly smokeRequests?: SmokeTestRequests | undefined;
 }
 
@@ -238,7 +239,7 @@ const selectAssumedProbes = (
 export const withoutProbeRequests = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,
-  { version, signals, smokeRequests }: ProbeOptions,
+  { version, signals, smokeRequests, mayHaveHadTraffic = () => true }: ProbeOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors; readonly assumedScrapes: number } => {
   let assumedScrapes = 0;
   if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null)
@@ -247,7 +248,7 @@ export const withoutProbeRequests = (
   const periodicSignals = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, memory));
   const userReadings = readings.map((reading) => {
     let rest = subtractProbesAndScrapes(reading, memory, version, periodicSignals);
-    if (isGuessingProbes(signals, memory))
+    if (isGuessingProbes(signals, memory) && (rest.requests > 0 || mayHaveHadTraffic(reading)))
       rest = { ...rest, assumedProbes: selectAssumedProbes(reading, rest, periodicSignals, memory) };
     const assumedProbes = rest.assumedProbes?.requests ?? 0;
     const isScrapeAssumed = rest.requests + assumedProbes < reading.requests && isGuessingScrapes(signals, memory);

@@ -7,6 +7,7 @@ import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { addToTimeline, type MetricTimeline } from '../../../base/model/timeline.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { withAssumedProbesAsUsers } from './assumed-probes.ts';
 
 /** Prometheus's default scrape interval: https://prometheus.io/docs/prometheus/latest/configuration/configuration/ */
 const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 60_000;
@@ -22,19 +23,21 @@ const sumLatency = ({ counts }: ScrapeReading): number => {
 export const addScrapesToTimeline = (
   { plan }: Rollout,
   spec: MetricSpec,
-  { timeline }: MetricState,
+  { timeline, step }: MetricState,
   version: VersionRole,
   readings: readonly ScrapeReading[],
 ): MetricTimeline => {
   // The first increase after a scrape outage spans the whole outage, which must remain a gap in the chart.
   const maxIntervalMs =
     spec.provider?.bucketMs ?? Math.max(DEFAULT_SCRAPE_INTERVAL_MS, 2 * plan.timings.counterIntervalMs);
-  const periods = readings.map((reading) => ({
+  // Like every reported rate, the chart keeps the assumed probes unless the version has no users.
+  const shownReadings =
+    step[version].requests === 0 ? readings : readings.map((reading) => withAssumedProbesAsUsers(reading, 'counted'));
+  const periods = shownReadings.map((reading) => ({
     from: Math.min(reading.to - 1, Math.max(reading.from, reading.to - maxIntervalMs)),
     to: reading.to,
-    // Like every reported rate, the chart keeps the requests that only may be probes.
-    count: reading.requests + (reading.assumedProbes?.requests ?? 0),
-    failures: (reading.failures[0] ?? 0) + (reading.assumedProbes?.failures[0] ?? 0),
+    count: reading.requests,
+    failures: reading.failures[0] ?? 0,
     sum: sumLatency(reading),
   }));
   return addToTimeline(timeline, version, periods);

@@ -25,7 +25,7 @@ import {
   type PodScrapeCounts,
   recordFailureBurstsOfTestedVersion,
 } from '../service/overdispersion.ts';
-import { checkAssumedProbes } from './assumed-probes.ts';
+import { checkAssumedProbes, mayHaveHadTraffic } from './assumed-probes.ts';
 import { type CountingOptions, countVersionRequests, type PollCounts, sumUserCounts } from './counting.ts';
 import { countScrapesPerPod } from './direct-scrape.ts';
 import { closeUncountedGap } from './gap.ts';
@@ -191,6 +191,7 @@ const buildCountingOptions = (
       isScrapedCanary && smokeTestResult !== undefined
         ? { at: smokeTestResult.at, requests: plan.smokeTests ?? [] }
         : undefined,
+    mayHaveHadTraffic: (reading) => mayHaveHadTraffic(rollout, version, reading),
     stableUpdate: findStableUpdateWindow(rollout, metric, version),
     mayRouterResetCounters: signals?.podLabel === null && mayHaveHadWeightZero,
     podStatus: observation?.[version] ?? null,

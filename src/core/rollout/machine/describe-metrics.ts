@@ -1,6 +1,10 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
-import { getReportedRouteCounts, toReportedCounts } from '../../../base/model/reported-counts.ts';
+import {
+  computeAssumedProbeShare,
+  getReportedRouteCounts,
+  toReportedCounts,
+} from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatNumber, formatRate } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
@@ -60,7 +64,7 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
     }
     return values.length === 0 ? 'no value yet' : values.join(', ');
   }
-  const missingText = describeZeroRequestCount(rollout, spec, now);
+  const missingText = describeZeroRequestCount(rollout, spec, state, now);
   if (versions.every((version) => state.step[version].requests === 0)) return missingText;
   const slowSuffix = spec.kind === 'latency' ? ' slow' : '';
   const rates: string[] = [];
@@ -77,8 +81,15 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
  * Explains a request count of zero. There may still be traffic, because a counter's increase takes two scrapes, and a
  * new pod must first be discovered.
  */
-const describeZeroRequestCount = ({ stage, plan }: Rollout, spec: PlannedMetric, now: Ms): string => {
+const describeZeroRequestCount = (
+  { stage, plan }: Rollout,
+  spec: PlannedMetric,
+  { step }: MetricState,
+  now: Ms,
+): string => {
   if (spec.kind !== 'measured' && spec.provider !== undefined) return 'waiting for the metrics provider';
+  if (Object.values(step).some((counts) => computeAssumedProbeShare(counts) === 1))
+    return 'requests do not exceed the expected probes';
   const isEarly = now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
   return isEarly ? 'waiting for the next scrape' : 'request counters have not increased';
 };
