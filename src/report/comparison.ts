@@ -8,7 +8,12 @@ import type { MetricState } from '../base/model/metric.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { LatencySpec } from '../base/model/metric-spec.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
-import { computeAssumedProbeShare, getReportedRouteCounts, toReportedCounts } from '../base/model/reported-counts.ts';
+import {
+  computeAssumedProbeShare,
+  countRequestsUntilPromotion,
+  getReportedRouteCounts,
+  toReportedCounts,
+} from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isClientError } from '../base/promql/statuses.ts';
 import { formatRate, formatWeight } from '../base/util/format.ts';
@@ -73,9 +78,11 @@ const buildErrorRows = (rollout: Rollout, metric: MetricState): readonly Compari
 /** Probes are fast, so with more of them a slow version could show a lower median than the other. */
 const MAX_PROBE_SHARE_FOR_MEDIAN = 0.25;
 
-const mayProbesDistortMedian = ({ total, cursors }: MetricState): boolean =>
-  !wereProbesDisproved(cursors) &&
-  Object.values(total).some((counts) => computeAssumedProbeShare(counts) > MAX_PROBE_SHARE_FOR_MEDIAN);
+const mayProbesDistortMedian = (metric: MetricState): boolean =>
+  !wereProbesDisproved(metric.cursors) &&
+  (['canary', 'stable'] as const).some(
+    (version) => computeAssumedProbeShare(countRequestsUntilPromotion(metric, version)) > MAX_PROBE_SHARE_FOR_MEDIAN,
+  );
 
 /** Returns no rows if the histogram's unit is unknown. */
 export const buildLatencyRows = (

@@ -4,7 +4,6 @@ import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
-import { toReportedCounts } from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
@@ -126,7 +125,7 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
       return {
         requests,
         failures: Math.min(requests, Math.round(countFailedUserRequests(rollout, metric))),
-        reportedRequests: Math.round(toReportedCounts(metric.total.canary).requests),
+        reportedRequests: requests + Math.round(metric.total.canary.assumedProbes?.requests ?? 0),
         isLowerBound: mayLackFailures || mayHaveSubtractedUsers(metric),
         mayLackFailures,
         unansweredRequests,
@@ -179,7 +178,9 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
   if (rollout.reason?.isServiceIdle && harm.requests === 0)
     return inlineText`No user request to the canary was counted.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
-  const sent = harm.isLowerBound ? `at least ${requests}` : requests;
+  const withProbes =
+    harm.reportedRequests > harm.requests ? ` (${formatCount(harm.reportedRequests)} with possible probes)` : '';
+  const sent = harm.isLowerBound ? `at least ${requests}${withProbes}` : requests;
   if (harm.unansweredRequests !== null) {
     const count = `${formatCount(harm.unansweredRequests)} user requests`;
     // A sticky client that gets no response gets no cookie either, so the weight says little about its requests.

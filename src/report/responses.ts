@@ -14,6 +14,7 @@ import {
 } from '../base/model/readings.ts';
 import {
   computeAssumedProbeShare,
+  countRequestsUntilPromotion,
   formatProbeCondition,
   getReportedRouteCounts,
   hasNotableAssumedProbes,
@@ -164,18 +165,19 @@ const buildWorstRoutesLine = (counts: CountsByVersion): InlineText | null => {
 const listLatencyCaveats = (
   { phase }: Rollout,
   spec: LatencySpec,
-  { counts, metric: { sickPod } }: MetricWithCounts,
+  { counts, metric }: MetricWithCounts,
 ): readonly (InlineText | null)[] => {
   const unitMs = getMsPerHistogramUnit(spec);
   if (unitMs === null || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
   const { canary, stable } = counts;
   const isFaster =
+    !hasNotableAssumedProbes(countRequestsUntilPromotion(metric, 'canary')) &&
     sumOverRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
     computeMeanLatency(canary) > 0 &&
     computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * computeMeanLatency(canary) &&
     (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
   return [
-    sickPod === undefined ? null : inlineText`Stable's latency is counted since its sick pod was left out.`,
+    metric.sickPod === undefined ? null : inlineText`Stable's latency is counted since its sick pod was left out.`,
     isFaster && isPromotedOrPassed(phase)
       ? inlineText`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,
@@ -231,10 +233,12 @@ const warnIfCanaryServedTooMany = (
     : inlineText`⚠️ The canary served ${formatServedVersusExpected(excess.answered, excess.due)}${excess.where}. A single client with a keep-alive connection may have caused the failures.`;
 };
 
-const describeAssumedProbes = ({ phase }: Rollout, { total: { canary }, cursors }: MetricState): InlineText | null => {
-  if (canary.requests === 0 || !hasNotableAssumedProbes(canary) || wereProbesDisproved(cursors)) return null;
+const describeAssumedProbes = ({ phase }: Rollout, metric: MetricState): InlineText | null => {
+  const canary = countRequestsUntilPromotion(metric, 'canary');
+  const isServiceIdle = canary.requests + metric.total.stable.requests === 0;
+  if (isServiceIdle || !hasNotableAssumedProbes(canary) || wereProbesDisproved(metric.cursors)) return null;
   if (isPromotedOrPassed(phase) && canary.failures === 0) return null;
-  return inlineText`Up to ${formatRatio(computeAssumedProbeShare(canary))} of the canary's requests may be health probes, because the metric has no path label. If the app counts probes, users saw a higher error rate and latency. If it does not, add ${inlineCode('exclude-probes: false')} to the preset.`;
+  return inlineText`Up to ${formatRatio(computeAssumedProbeShare(canary))} of the canary's requests may be health probes, because the metric has no path label. If the app counts probes, they make the canary look better than it is. If it does not, add ${inlineCode('exclude-probes: false')} to the preset.`;
 };
 
 /** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */

@@ -1,14 +1,15 @@
 // The counts behind a reported rate. Requests that were subtracted as probes without proof are added back, because a
-// wrong guess would overstate the rate. A version without users gets no rate from its probes.
+// wrong guess would overstate the rate. A version without users gets no rate from its probes, unless they were slow,
+// because a verdict may then rest on them.
 
 import type { VersionRole } from '../util/units.ts';
-import { REQUESTS_KEY } from './count-keys.ts';
+import { FAILED_KEY, REQUESTS_KEY } from './count-keys.ts';
 import type { CountsByVersion, RequestCounts, UserCounts } from './evidence.ts';
 import type { MetricState } from './metric.ts';
 import { addRouteCounts, type RouteCounts, sumOverRoutes } from './readings.ts';
 
 export const toReportedCounts = ({ requests, failures, assumedProbes }: UserCounts): RequestCounts =>
-  assumedProbes === undefined || requests === 0
+  assumedProbes === undefined || requests + assumedProbes.failures === 0
     ? { requests, failures }
     : { requests: requests + assumedProbes.requests, failures: failures + assumedProbes.failures };
 
@@ -20,13 +21,26 @@ export const toReportedCountsByVersion = (counts: Readonly<Record<VersionRole, U
 export const getReportedRouteCounts = ({
   counts,
   assumedProbeCounts,
-}: Pick<MetricState, 'counts' | 'assumedProbeCounts'>): MetricState['counts'] => {
+  total,
+}: Pick<MetricState, 'counts' | 'assumedProbeCounts'> & Partial<Pick<MetricState, 'total'>>): MetricState['counts'] => {
   if (counts === undefined || assumedProbeCounts === undefined) return counts;
   const addProbes = (version: VersionRole): RouteCounts =>
-    sumOverRoutes(counts[version], REQUESTS_KEY) === 0
+    sumOverRoutes(counts[version], REQUESTS_KEY) === 0 && !total?.[version].assumedProbes?.failures
       ? counts[version]
       : addRouteCounts([counts[version], assumedProbeCounts[version]]);
   return { canary: addProbes('canary'), stable: addProbes('stable') };
+};
+
+/** Counts the requests that the report's table covers. A metric's totals also go on after stable is updated. */
+export const countRequestsUntilPromotion = (
+  { counts, assumedProbeCounts }: MetricState,
+  version: VersionRole,
+): UserCounts => {
+  const sum = (each: RouteCounts = {}): RequestCounts => ({
+    requests: sumOverRoutes(each, REQUESTS_KEY),
+    failures: sumOverRoutes(each, FAILED_KEY),
+  });
+  return { ...sum(counts?.[version]), assumedProbes: sum(assumedProbeCounts?.[version]) };
 };
 
 /** Returns the highest share of the counted requests that may have been probes. */

@@ -43,12 +43,16 @@ test.each([true, false])(
   },
 );
 
-test("keeps the probes of a recheck at weight 0 out of a slow canary's figures", async () => {
-  const change: Scenario['change'] = (_response, { isNew }) => (isNew ? { ms: 400, harmed: true } : null);
+test.each([true, false])(
+  "shows a slow canary's latency although probes outnumber its users, with countsProbes: %s",
+  async (countsProbes) => {
+    const change: Scenario['change'] = (_response, { isNew }) => (isNew ? { ms: 400, harmed: true } : null);
+    const inputs = { weights: '3, 4', interval: '3m' };
 
-  const { run } = await runAppScenario({ ...APP, countsProbes: true, change }, 1);
+    const { run } = await runAppScenario({ ...APP, errorRate: 0, countsProbes, change, inputs }, 1);
 
-  // At 5%, about half of the canary's requests are probes.
-  expect(Number(/Latency, mean \| (\d+)/.exec(run.summary)?.[1])).toBeGreaterThan(160);
-  expect(run.summary).not.toContain('Latency p50');
-});
+    expect(run.outputs['failed-metric']).toBe('http: latency');
+    expect(Number(/Latency p99 \| (\d+)/.exec(run.summary)?.[1])).toBeGreaterThan(400);
+    if (countsProbes) expect(run.summary).not.toContain('Latency p50');
+  },
+);

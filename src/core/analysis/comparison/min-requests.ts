@@ -1,6 +1,6 @@
 // Decides whether a step, or a whole rollout at low traffic, had the `min-requests` that a verdict needs.
 
-import type { Evidence } from '../../../base/model/evidence.ts';
+import type { Evidence, UserCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
@@ -22,6 +22,9 @@ interface StepContext {
   readonly isLastStep: boolean;
 }
 
+const formatProbesNote = ({ assumedProbes }: UserCounts): string =>
+  assumedProbes?.requests ? ', not counting possible probes' : '';
+
 const buildPendingVerdict = (explanation: string): MetricVerdict => ({
   kind: 'pending',
   evidenceScore: null,
@@ -41,8 +44,8 @@ const describeMissingStepRequests = (
   const stepRequests = state.step[versionUnderTest].requests;
   const describeShortage = (count: number): string =>
     `${formatVersionName(versionUnderTest)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
-  const probesNote = state.step[versionUnderTest].assumedProbes?.requests ? ', not counting possible probes' : '';
-  if (stepRequests < minRequests) return `${describeShortage(stepRequests)}${probesNote}`;
+  if (stepRequests < minRequests)
+    return `${describeShortage(stepRequests)}${formatProbesNote(state.step[versionUnderTest])}`;
   if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
   const current =
     step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.startStep === step);
@@ -71,7 +74,7 @@ const describeMissingRolloutRequests = (
   if (comparedRequests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
     return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
   if (comparedRequests < minRequests || reference.requests === 0)
-    return `only ${formatCount(comparedRequests)} canary requests could be compared with stable in the whole rollout, and the analysis needs ${formatCount(minRequests)}`;
+    return `only ${formatCount(comparedRequests)} canary requests could be compared with stable in the whole rollout${formatProbesNote(users)}, and the analysis needs ${formatCount(minRequests)}`;
   const failsAll =
     subject.failures >= TOTAL_FAILURE_RATIO * comparedRequests && 2 * reference.failures < reference.requests;
   const { failures, requests } = toReportedCounts(users);

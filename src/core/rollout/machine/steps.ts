@@ -73,8 +73,8 @@ export const canAnalyseRequests = ({ plan }: Rollout): boolean =>
   plan.load !== undefined ||
   plan.controller !== undefined;
 
-const hasConclusiveVerdict = ({ verdict, requests }: StepMetric): boolean =>
-  verdict !== 'pending' && verdict !== 'ignored' && requests?.canary !== 0;
+const hasConclusiveVerdict = ({ verdict, requests, minCanaryUserRequests }: StepMetric): boolean =>
+  verdict !== 'pending' && verdict !== 'ignored' && (minCanaryUserRequests ?? requests?.canary) !== 0;
 
 const getStepVerificationLevel = (rollout: Rollout, record: StepRecord): VerificationLevel | null =>
   rollout.stage.verifiedAt === null ? record.verification : rollout.traffic.verificationLevel;

@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
+import { toReportedCounts } from '../../../../src/base/model/reported-counts.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
 import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
 import { checkAssumedProbes, isGuessingProbes } from '../../../../src/core/analysis/counting/assumed-probes.ts';
+import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
+import { updateCounterMetric } from '../../../../src/core/analysis/counting/update-metric.ts';
 import { findFirstSimulatedState } from '../rollout/machine/observing.ts';
 
 const PROBE = { route: null, intervalMs: 5_000, isStartup: false };
@@ -64,3 +67,46 @@ test('takes missing series as proof only from a direct scrape of a pod that has 
   expect(isDisprovedBy(scraped, { hasOnePath: false })).toBe(false);
   expect(isDisprovedBy(scraped, { canary: { ready: 0 } })).toBe(false);
 });
+
+test.each([
+  ['has its weight', 500, 12],
+  ['is back at weight 0', 0, 0],
+])('takes probes for possible users only under traffic: the canary %s', (_name, weight, expected) => {
+  const { plan, stage, traffic, record } = holding;
+  const [spec] = plan.metrics;
+  if (spec?.kind !== 'counted') throw new Error('the first metric counts no errors');
+  const rollout: Rollout = {
+    ...holding,
+    traffic: { ...traffic, desired: { ...traffic.desired, canary: weight } },
+    record: {
+      ...record,
+      weightChanges: [
+        { at: 0, weight: 500 },
+        { at: 1, weight },
+      ],
+    },
+  };
+  const points = [0, 1, 2].map((index) => [stage.since + 15_000 * index, 6 * index] as const);
+  const requests = [{ id: 'a', pod: 'canary-1', points }];
+
+  const { metric } = updateCounterMetric(
+    rollout,
+    createMetricState(spec.name, [null]),
+    { ...spec, signals: SIGNALS },
+    (version) => ({ metric: spec.name, version, kind: 'counters', requests, failures: [] }),
+    stage.since + 30_000,
+  );
+
+  expect(metric.total.canary.requests).toBe(0);
+  expect(metric.total.canary.assumedProbes?.requests ?? 0).toBe(expected);
+});
+
+test.each([
+  ['users', 5, 0, { requests: 25, failures: 0 }],
+  ['no users', 0, 0, { requests: 0, failures: 0 }],
+  ['only slow probes', 0, 20, { requests: 20, failures: 20 }],
+])('reports the assumed probes of a version with %s', (_name, requests, slowProbes, expected) =>
+  expect(toReportedCounts({ requests, failures: 0, assumedProbes: { requests: 20, failures: slowProbes } })).toEqual(
+    expected,
+  ),
+);
