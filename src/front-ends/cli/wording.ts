@@ -34,7 +34,7 @@ const AMBIGUOUS_INPUTS = ['command', 'config', 'environment', 'services'];
 const formatInputAsFlag = (code: string, name: string, value: string): string => {
   const needsFlag = name === 'deployment' || findInputDefinition(name)?.inConfigFile === false;
   if (!needsFlag || AMBIGUOUS_INPUTS.includes(name)) return code;
-  const isShellWord = /^(?:[\w./:@=,-]+|'[^']*')$/.test(value);
+  const isShellWord = /^(?:[\w./:@=,-]+|"[\w.-]+"|'[^']*')$/.test(value);
   return `\`--${name} ${isShellWord ? value : `'${value.replaceAll("'", "'\\''")}'`}\``;
 };
 

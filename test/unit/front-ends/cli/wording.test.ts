@@ -27,3 +27,6 @@ test.each([
 ])('leaves "%s" unchanged', (message) => {
   expect(rewordMessageForCli(message, 'canary-rollout')).toBe(message);
 });
+
+test('does not quote a quoted YAML value again', () =>
+  expect(rewordMessageForCli('`namespace: "n2"`', 'canary-rollout')).toBe('`--namespace "n2"`'));
