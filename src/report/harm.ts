@@ -161,7 +161,10 @@ const mayCountFailedProbes = ({ plan }: Rollout): boolean =>
 
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   let impact = describeCanaryImpact(rollout);
-  if (impact !== null && mayCanaryHaveLostPods(rollout) && countCanaryRequestsAndFailures(rollout) !== null)
+  const harm = countCanaryRequestsAndFailures(rollout);
+  if (impact !== null && harm !== null && harm.reportedRequests > harm.requests && !rollout.reason?.isServiceIdle)
+    impact = inlineText`${impact} Including possible health probes, the canary's request count is ${formatCount(harm.reportedRequests)}.`;
+  if (impact !== null && harm !== null && mayCanaryHaveLostPods(rollout))
     impact = inlineText`${impact} Requests that reached no ready pod may be missing from the metrics.`;
   const hasControlFailedUsers = rollout.analysis.rechecks?.some(
     ({ control }) => control?.problem !== undefined && control.servedSince !== undefined,
@@ -178,9 +181,7 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
   if (rollout.reason?.isServiceIdle && harm.requests === 0)
     return inlineText`No user request to the canary was counted.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
-  const withProbes =
-    harm.reportedRequests > harm.requests ? ` (${formatCount(harm.reportedRequests)} with possible probes)` : '';
-  const sent = harm.isLowerBound ? `at least ${requests}${withProbes}` : requests;
+  const sent = harm.isLowerBound ? `at least ${requests}` : requests;
   if (harm.unansweredRequests !== null) {
     const count = `${formatCount(harm.unansweredRequests)} user requests`;
     // A sticky client that gets no response gets no cookie either, so the weight says little about its requests.
@@ -191,11 +192,17 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
       : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
   }
   if (rollout.reason?.cause === 'unanswered')
-    return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${formatCount(harm.reportedRequests)} counted requests, ${failures} failed.`;
+    return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
+  if (harm.requests === 0 && harm.reportedRequests > 0)
+    return boldText(
+      harm.mayLackFailures
+        ? inlineText`The number of failed user requests is unknown.`
+        : inlineText`No failed user request was counted.`,
+    );
   if (harm.mayLackFailures && harm.requests === 0)
     return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}, because none of the canary's requests was counted.`;
   if (harm.failures === 0 && mayCanaryHaveLostPods(rollout))
-    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} None of the ${formatCount(harm.reportedRequests)} counted requests failed.`;
+    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} None of the ${requests} counted requests failed.`;
   if (harm.mayLackFailures && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))

@@ -170,12 +170,14 @@ const listLatencyCaveats = (
   const unitMs = getMsPerHistogramUnit(spec);
   if (unitMs === null || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
   const { canary, stable } = counts;
+  // Probes are fast, so the canary must be faster even if its users took all the time.
+  const canaryMean =
+    computeMeanLatency(canary) / (1 - computeAssumedProbeShare(countRequestsUntilPromotion(metric, 'canary')));
   const isFaster =
-    !hasNotableAssumedProbes(countRequestsUntilPromotion(metric, 'canary')) &&
     sumOverRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
-    computeMeanLatency(canary) > 0 &&
-    computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * computeMeanLatency(canary) &&
-    (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
+    canaryMean > 0 &&
+    computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * canaryMean &&
+    (computeMeanLatency(stable) - canaryMean) * unitMs >= 10;
   return [
     metric.sickPod === undefined ? null : inlineText`Stable's latency is counted since its sick pod was left out.`,
     isFaster && isPromotedOrPassed(phase)

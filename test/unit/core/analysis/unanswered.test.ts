@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
 import type { MetricSpec } from '../../../../src/base/model/metric-spec.ts';
 import { findUnansweredEvidence } from '../../../../src/core/analysis/comparison/unanswered.ts';
+import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 
 const PROBE = { route: null, intervalMs: 10_000, isStartup: false };
@@ -19,7 +20,10 @@ test.each([
   const step = { configuredWeight: 5_000, weight: 5_000, intervalMs: 60_000, canaryReplicas: 2, needsApproval: false };
   const rollout = buildTestRollout({ plan: buildTestPlan({ metrics: [spec], steps: [step] }), step: 0 });
   const traffic = { ...rollout.traffic, desired: { ...rollout.traffic.desired, canary: 5_000 } };
-  const metric = { name: 'errors', traffic: { countsByStep: [{ step: 0, ms: 12_000, canary: 0, stable }] } };
+  const metric = {
+    ...createMetricState('errors', [null]),
+    traffic: { countsByStep: [{ step: 0, ms: 12_000, canary: 0, stable }] },
+  };
 
   const evidence = findUnansweredEvidence({ ...rollout, traffic }, metric as unknown as MetricState);
 
