@@ -63,6 +63,15 @@ const INGRESS = {
   },
 };
 
+const QUERIES = `
+- name: error rate
+  query: sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))
+  max: 1%
+- name: p99
+  query: histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket{pod=~"{{pods}}"}[{{window}}])))
+  max: 500ms
+  failure-limit: 2`;
+
 const TWO_STEP_INPUTS = { weights: '20, 60', metrics: ERRORS_METRIC, interval: '2s' };
 const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop: Shop) => Promise<void>])[] = [
   ['dead-at-20', { rps: 100 }, createKilledRunCase({ ...TWO_STEP_INPUTS, interval: '60s' }, HOLDING_WEIGHT)],
@@ -72,6 +81,7 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
     { rps: 100 },
     createPausedRunCase({ ...TWO_STEP_INPUTS, metrics: '- preset: auto', until: '20' }),
   ],
+  ['queries-paused-at-20', { rps: 100 }, createPausedRunCase({ ...TWO_STEP_INPUTS, metrics: QUERIES, until: '20' })],
   ['until-promotion', { rps: 100 }, createPausedRunCase({ ...TWO_STEP_INPUTS, until: 'promotion' })],
   ['dead-while-promoting', { rps: 20, pace: { startDelayMs: 1_000 } }, createKilledRunCase({}, AWAITING_STABLE)],
   [
