@@ -123,7 +123,7 @@ type IdentifierField =
   | ('failures' | 'file' | 'finishedTasks' | 'group' | 'histogram' | 'id' | 'idempotencyKey' | 'image')
   | ('imageIdAliases' | 'imageIds' | 'images' | 'isEmpty' | 'key' | 'keyOwner' | 'kind' | 'labels')
   | ('lastTerminationReason' | 'max' | 'metric' | 'metrics' | 'min' | 'name' | 'namespace' | 'object')
-  | ('path' | 'platform' | 'plural' | 'pod' | 'podLabel' | 'protocol' | 'query' | 'rbacRoleYaml')
+  | ('path' | 'platform' | 'plural' | 'pod' | 'podLabel' | 'protocol' | 'query' | 'correction' | 'rbacRoleYaml')
   | ('readinessChangedAt' | 'release' | 'replicaLabels' | 'reportedFingerprint' | 'repository' | 'requests')
   | ('restartFreeHash' | 'role' | 'rolloutId' | 'route' | 'routeChangedBy' | 'routeLabels' | 'routes' | 'rule')
   | ('runUrl' | 'sender' | 'server' | 'service' | 'services' | 'source' | 'staleRollbackRecords' | 'startFailure')

@@ -19,10 +19,11 @@ export const getMetricEntryName = (name: string): string => name.replace(/: (?:f
 export const getMetricLabel = (specs: readonly MetricSpec[], name: string): string => {
   const spec = specs.find((candidate) => candidate.name === name);
   if (spec === undefined) return LOAD_LABELS.get(name) ?? name;
-  if (spec.kind === 'measured' || spec.signals === undefined) return name;
+  if (spec.kind === 'measured' || spec.signals === undefined || spec.gate !== undefined) return name;
   const label = spec.kind === 'counted' ? 'error rate' : 'latency';
   const isAmbiguous = specs.some(
-    (other) => other !== spec && (other.kind === spec.kind || other.name.toLowerCase() === label),
+    (other) =>
+      other !== spec && ((other.kind === spec.kind && other.gate === undefined) || other.name.toLowerCase() === label),
   );
   return isAmbiguous ? `${label} (${getMetricEntryName(name)})` : label;
 };

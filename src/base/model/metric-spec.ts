@@ -3,7 +3,8 @@
 import { z } from 'zod';
 import { plannedProviderSchema } from './buckets.ts';
 import { metricEndpointSchema } from './endpoint.ts';
-import { countSchema, type Infer, pollIntervalSchema, textSchema, widenSchemaType } from './schema.ts';
+import { type QueryGate, queryGateSchema, querySchema, recognisedGateSchema } from './query-gate.ts';
+import { flagSchema, type Infer, textSchema, widenSchemaType } from './schema.ts';
 import { type Signal, signalsSchema } from './signals.ts';
 
 export type MetricSpec = CountedSpec | LatencySpec | MeasuredSpec;
@@ -33,7 +34,6 @@ const commonMetricSchema = z.object({
 
 /** A ratio that is used as a threshold. It excludes 0 and 1, at which the log-likelihood ratio would be infinite. */
 const ratioLimitSchema = z.number().gt(0).lt(1);
-const querySchema = z.string().max(64 * 1024);
 
 /**
  * The common fields of the metrics that use the sequential test. They count requests, of which some fail or are too
@@ -67,6 +67,8 @@ const countedMetricSchema = evidenceMetricSchema.extend({
    * the user wrote the selectors, or if the plan was saved by an early version of the action (commit 8f64e29).
    */
   signals: signalsSchema.exactOptional(),
+  /** Set if the selectors come from a recognised `query`, whose thresholds then decide. */
+  gate: recognisedGateSchema.exactOptional(),
 });
 /** An error metric, defined by two selectors of cumulative counters that may contain placeholders. */
 export type CountedSpec = Infer<typeof countedMetricSchema>;
@@ -93,6 +95,8 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
    */
   bound: z.number().finite().nullable(),
   unit: textSchema.nullable(),
+  /** Set if the selector comes from a recognised `query`, whose thresholds then decide. */
+  gate: recognisedGateSchema.exactOptional(),
 });
 /**
  * A latency metric, defined by a selector for the `_bucket` series of a classic histogram. Requests slower than a bound
@@ -102,26 +106,11 @@ export type LatencySpec = Infer<typeof latencyMetricSchema>;
 
 const measuredMetricSchema = commonMetricSchema.extend({
   kind: z.literal('measured'),
-  query: querySchema,
-  min: z.number().nullable(),
-  max: z.number().nullable(),
-  /** How far the canary's value may exceed stable's, as a fraction. 0.2 means 20% above stable. */
-  maxIncrease: z.number().nullable(),
-  /** How far the canary's value may fall below stable's, as a fraction. 0.2 means 20% below stable. */
-  maxDecrease: z.number().exactOptional(),
-  unit: textSchema.nullable(),
-  /** The number of failed measurements that one step tolerates. It is ignored if `failedChecks` is set. */
-  failureLimit: countSchema,
-  /**
-   * The number of failed measurements in the whole rollout that triggers a rollback. The weight does not rise while
-   * measurements fail. If null, this limit is off.
-   */
-  failedChecks: countSchema.nullable(),
-  /**
-   * The time between two measurements. It is ignored for a provider that reports in time buckets, where each bucket is
-   * one measurement.
-   */
-  intervalMs: pollIntervalSchema,
+  ...queryGateSchema.shape,
+  /** True if the same query runs for both versions, so that its value is not the canary's. */
+  isSameForBothVersions: flagSchema,
+  /** The metric that takes this one's place if the canary's first series show that the query leaves them out. */
+  replacement: z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema]).exactOptional(),
 });
 
 export const metricSpecSchema = widenSchemaType<MetricSpec>(
@@ -147,14 +136,20 @@ export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
 
 /** A `query` metric: a PromQL expression with placeholders that returns one number. At least one threshold is set. */
 export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
-  /** The thresholds that the user wrote with a unit, such as `99%`, for display in the plan. */
-  readonly thresholdsWithUnits?: { readonly min?: string; readonly max?: string };
   /**
    * Suspected mistakes in the query or its thresholds, which only stable's data can confirm. Pre-flight tests them
    * against that data, and then removes this field.
    */
   readonly suspectedMistakes?: readonly StableCheck[];
 }
+
+/** Returns the `query` and thresholds that the user wrote for a metric, or null for a preset or plain counters. */
+export const findQueryGate = (spec: MetricSpec | undefined): QueryGate | null =>
+  spec?.kind === 'measured' ? spec : (spec?.gate ?? null);
+
+/** True if the sequential test compares canary and stable on this metric. Otherwise only thresholds apply. */
+export const isComparedWithStable = (spec: MetricSpec): boolean =>
+  spec.kind !== 'measured' && (spec.gate === undefined || spec.gate.flaw !== undefined);
 
 /** True if the query has a threshold relative to stable. */
 export const hasRelativeThreshold = ({

@@ -209,6 +209,8 @@ export const metricStateSchema = z.object({
   /** Only a `query` metric has values and measurements. */
   lastValues: buildPerVersionSchema(z.number().nullable()),
   measurementsInStep: countSchema,
+  /** True once a query that is the same for both versions has been seen to read a series of the canary. */
+  readsCanary: flagSchema,
   /** For a `query` metric, the number of failed measurements in this step. */
   failedInStep: countSchema,
   /**

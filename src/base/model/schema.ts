@@ -47,6 +47,7 @@ const managedFieldsEntrySchema = z.object({
   apiVersion: textSchema.exactOptional(),
   subresource: textSchema.exactOptional(),
   time: textSchema.exactOptional(),
+  fieldsType: textSchema.exactOptional(),
   fieldsV1: jsonSchema.exactOptional(),
 });
 export const fieldOwnersSchema = z.record(z.string().max(1024), z.array(managedFieldsEntrySchema));

@@ -48,7 +48,7 @@ const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const;
 
 const formatThreeSignificantDigits = (value: number): string => String(Number(value.toPrecision(3)));
 
-const formatBytes = (bytes: number): string => {
+export const formatBytes = (bytes: number): string => {
   const power = Math.min(BYTE_UNITS.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, Math.abs(bytes))) / 10)));
   return `${formatThreeSignificantDigits(bytes / 2 ** (10 * power))} ${BYTE_UNITS[power] ?? 'B'}`;
 };

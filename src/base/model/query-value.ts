@@ -1,0 +1,90 @@
+// Computes and formats the value of a `query` metric.
+import { formatBytes, formatNumber } from '../util/format.ts';
+import { FAILED_KEY, LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey } from './count-keys.ts';
+import type { MetricState } from './metric.ts';
+import type { MetricSpec } from './metric-spec.ts';
+import type { QueryFormula, QueryGate } from './query-gate.ts';
+import { listCountedBounds, type RouteCounts, sumOverRoutes } from './readings.ts';
+
+/**
+ * Interpolates as Prometheus does. The first bucket starts at 0, and a quantile in the `+Inf` bucket is the highest
+ * finite bound: https://prometheus.io/docs/prometheus/latest/querying/functions/#histogram_quantile
+ */
+export const computeHistogramQuantile = (counts: RouteCounts, rank: number): number => {
+  const bounds = listCountedBounds(counts);
+  let lower = { bound: 0, above: sumOverRoutes(counts, REQUESTS_KEY) };
+  const slowerRequests = lower.above - rank * lower.above;
+  for (const bound of bounds) {
+    const above = sumOverRoutes(counts, toSlowCountKey(bound));
+    if (above <= slowerRequests && above < lower.above)
+      return lower.bound + ((bound - lower.bound) * (lower.above - slowerRequests)) / (lower.above - above);
+    lower = { bound, above };
+  }
+  return bounds.at(-1) ?? Number.NaN;
+};
+
+export const computeStatistic = ({ statistic, rank = 1 }: QueryFormula, counts: RouteCounts): number => {
+  if (statistic === 'quantile') return computeHistogramQuantile(counts, rank);
+  const requests = sumOverRoutes(counts, REQUESTS_KEY);
+  if (statistic === 'mean') return sumOverRoutes(counts, LATENCY_SUM_KEY) / requests;
+  // Failures are queried apart from requests, and can be a scrape ahead.
+  return Math.min(1, sumOverRoutes(counts, FAILED_KEY) / requests);
+};
+
+/** The result is rounded, so that 1 failure in 100 requests is exactly at a threshold of 99%. */
+export const scaleStatistic = ({ offset, factor }: QueryFormula, statistic: number): number =>
+  Number((offset + factor * statistic).toPrecision(12));
+
+/** Returns a recognised query's value for these requests, or null if there are none. */
+export const computeQueryValue = (formula: QueryFormula, counts: RouteCounts): number | null => {
+  if (sumOverRoutes(counts, REQUESTS_KEY) <= 0) return null;
+  const value = scaleStatistic(formula, computeStatistic(formula, counts));
+  return Number.isFinite(value) ? value : null;
+};
+
+/** A success rate keeps the digits that tell 99.96% from 100%. */
+const formatPercent = (percent: number): string => {
+  if (percent <= 99 || percent >= 100) return formatNumber(percent, '%');
+  return `${Number((100 - Number((100 - percent).toPrecision(2))).toPrecision(12))}%`;
+};
+
+const formatMilliseconds = (ms: number): string => {
+  if (ms >= 1_000) return formatNumber(ms / 1_000, 's');
+  return formatNumber(ms >= 10 ? Math.round(ms) : ms, 'ms');
+};
+
+/** Formats a query's value or threshold as a dashboard would, such as `21.2%` or `49 ms`. */
+export const formatQueryValue = ({ unit, valueUnit }: Pick<QueryGate, 'unit' | 'valueUnit'>, value: number): string => {
+  switch (valueUnit) {
+    case 'ratio':
+      return formatPercent(100 * value);
+    case 'percent':
+      return formatPercent(value);
+    case 'seconds':
+      return formatMilliseconds(1_000 * value);
+    case 'milliseconds':
+      return formatMilliseconds(value);
+    case 'bytes':
+      return formatBytes(value);
+    default:
+      return formatNumber(value, valueUnit ?? unit ?? '');
+  }
+};
+
+/**
+ * Whose value a metric reports. Only with `per-version` may a value be labelled as the canary's. The other scopes have
+ * one value, which is recorded as stable's.
+ * - `service-wide`: the query reads the canary's series among others.
+ * - `without-canary`: none of its series has been the canary's so far.
+ * - `unknown`: its provider does not show the series behind a value.
+ */
+export type QueryScope = 'per-version' | 'service-wide' | 'without-canary' | 'unknown';
+
+export const getQueryScope = (
+  spec: MetricSpec | undefined,
+  state: Pick<MetricState, 'readsCanary'> | undefined,
+): QueryScope => {
+  if (spec?.kind !== 'measured' || !spec.isSameForBothVersions) return 'per-version';
+  if (spec.provider !== undefined || spec.metricEndpoint !== undefined) return 'unknown';
+  return state?.readsCanary ? 'service-wide' : 'without-canary';
+};
