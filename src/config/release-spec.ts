@@ -2,7 +2,7 @@
 
 import type { ImageChange, Spec } from '../base/model/spec.ts';
 import { relativiseMetricUrls } from './endpoints/web.ts';
-import { applyVersionSelectorChecks } from './metrics/version-selectors.ts';
+import { warnOfOffsetsOlderThanPods } from './metrics/measurement-timing.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';
 import { readMetricSources } from './providers/providers.ts';
 import { type ConfigReader, locateInput, requireInput } from './reader/fields.ts';
@@ -42,7 +42,7 @@ export const buildReleaseSpec = (reader: ConfigReader, inputs: ParsedInputs, com
   let metrics = parsedMetrics;
   if (metrics !== null) {
     metrics = relativiseMetricUrls(providerReader, metrics, providers.webEndpoint);
-    metrics = applyVersionSelectorChecks(metrics, deployment, reader.warn);
+    warnOfOffsetsOlderThanPods(metrics, reader.warn);
   }
 
   const conflictReader = withDefaultRule('conflicting-inputs', reader);

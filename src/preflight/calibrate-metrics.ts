@@ -70,7 +70,7 @@ export const calibrateMetrics = (
   canaryPods: number,
   isSticky: boolean,
   report: ReportFinding,
-): Pick<PlanInputs, 'metrics' | 'calibrations'> => {
+): Pick<PlanInputs, 'calibrations'> & { readonly metrics: readonly EvidenceSpec[] } => {
   const calibratedMetrics: EvidenceSpec[] = [];
   const calibrations = new Map<string, PlanInputs['calibrations'][string]>();
   for (const metric of metrics) {
@@ -83,6 +83,7 @@ export const calibrateMetrics = (
       historySample && filterSeriesByPod(historySample, (pod) => pod !== calibration.sickPod?.name);
     calibratedMetrics.push(withStableBaselineFailureRatio(metric, healthyHistory, bounds));
     calibrations.set(metric.name, calibration);
+    if (metric.gate !== undefined) continue;
     if (calibration.history === null && !hasOnlyProbeTraffic(metric, history)) reportNoHistory(metric, report);
     if (metric.kind === 'latency' && calibration.latencyBounds.length === 0 && !hasMeanLatency(metric, current))
       reportMissingBuckets(metric, findMetricSample(current, metric), report);

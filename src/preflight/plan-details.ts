@@ -5,6 +5,7 @@ import { createObjectRef, formatObjectRef, type ObjectRef, toCacheKey } from '..
 import { buildStateObjectName } from '../base/kube/state-name.ts';
 import type { Forecast } from '../base/model/forecast.ts';
 import { getStateOwner, mergeMemberMessages, prefixFindingWithDeployment } from '../base/model/group.ts';
+import { findQueryGate } from '../base/model/metric-spec.ts';
 import type { PlanDetails } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
@@ -77,10 +78,16 @@ const buildForecastFromStableHistory = async (
   input: PlanDetailsInput,
 ): Promise<Forecast | null> => {
   const { provider, workload, now, signal } = input;
-  const queries = bindMetricQueries(plan.metrics, workload, cache, plan.target, {
-    windowMs: FORECAST_HISTORY_MS,
-    versions: ['stable'],
-  });
+  const queries = bindMetricQueries(
+    plan.metrics.filter((metric) => findQueryGate(metric) === null),
+    workload,
+    cache,
+    plan.target,
+    {
+      windowMs: FORECAST_HISTORY_MS,
+      versions: ['stable'],
+    },
+  );
   const samples =
     provider === null ? [] : await readMetricHistory(provider, queries, now - FORECAST_HISTORY_MS, now, signal);
   return buildPlanForecast(plan, samples, FORECAST_HISTORY_MS);

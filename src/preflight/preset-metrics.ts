@@ -10,7 +10,7 @@ import { HTTP_ERROR_PATTERN } from '../base/promql/statuses.ts';
  * The defaults for how a preset's series are interpreted: their status, pod and route labels, health probes and
  * baseline. `preset-signals.ts` fills them in from stable's series.
  */
-const EMPTY_SIGNALS = {
+export const EMPTY_SIGNALS = {
   statusLabel: null,
   podLabel: null,
   routeLabels: [],

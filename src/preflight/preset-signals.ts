@@ -41,7 +41,7 @@ const RECENT_WINDOW_MS: Ms = 2 * 60_000;
 
 type Labels = ReadonlyMap<string, string>;
 
-const findStatusLabel = (series: readonly Labels[]): string | null =>
+export const findStatusLabel = (series: readonly Labels[]): string | null =>
   series
     .flatMap((labels) => [...labels])
     .find(([name, value]) => isStatusLabel(name) && isStatusCodeOrClass(value))?.[0] ?? null;
@@ -103,7 +103,7 @@ export const withDetectedLabelsAndProbes = (
   // A label that selects the version, such as Skipper's `route`, has no value that both versions share.
   const routeLabels = detectRouteLabels(labels).filter((label) => !selector.includes(`{${label}=~`));
   const routes = sortRoutesByRequestCount(series, routeLabels);
-  const podLabel = findPodLabel(selector);
+  const podLabel = metric.signals.podLabel ?? findPodLabel(selector);
   const trackedRoutes = routes
     .filter((route) => !isProbeRoute(route) && route !== OTHER_ROUTES)
     .slice(0, MAX_INITIAL_ROUTES);

@@ -5,13 +5,14 @@ import type { ObjectCache } from '../base/kube/objects.ts';
 import { listPodProbes, type PodProbe } from '../base/kube/pod-probes.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
-import type { BoundQuery, Sample } from '../base/model/sample.ts';
+import { MIN_REQUESTS_FOR_QUERY } from '../base/model/query-gate.ts';
+import { type BoundQuery, parseSeriesLabels, type Sample } from '../base/model/sample.ts';
 import type { Spec } from '../base/model/spec.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import type { Target } from '../base/model/target.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import type { DataPlane } from '../base/ports/data-plane.ts';
-import type { MetricsProvider, ProviderCheckResult } from '../base/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
 import type { Preset } from '../base/ports/preset.ts';
 import type { Workload } from '../base/ports/workload.ts';
 import { type Ms, ok, problem } from '../base/util/units.ts';
@@ -38,7 +39,8 @@ import { formatMetricLocation } from './preset-findings.ts';
 import { detectMetricsGaps } from './preset-gaps.ts';
 import { withCountedScrapes, withDetectedLabelsAndProbes, withProvenProbes } from './preset-signals.ts';
 import { resolvePresets } from './presets.ts';
-import { confirmSuspectQueries } from './suspect-queries.ts';
+import { checkAndPlanQueries, findCounterMetric } from './queries/check.ts';
+import { withOneHangDetector } from './queries/hang-detection.ts';
 import { recordIdleHistory } from './watch-users.ts';
 
 export interface MetricsCheckInput {
@@ -52,6 +54,8 @@ export interface MetricsCheckInput {
   /** The clock used to wait for scrapes. Without a clock and a log, the metrics provider is queried only once. */
   readonly clock?: Clock;
   readonly log?: (entry: JournalEntry) => void;
+  /** True if Flagger or Argo Rollouts runs the release. */
+  readonly hasController?: boolean;
 }
 
 export type MetricsCheckResult = Pick<
@@ -61,12 +65,6 @@ export type MetricsCheckResult = Pick<
 
 /** The default time between metric polls. Querying Prometheus more often would return no newer data. */
 const DEFAULT_METRICS_POLL_MS: Ms = 5_000;
-
-/**
- * How far back a pre-flight query for stable's data reaches. Providers that aggregate into time buckets publish them
- * minutes late.
- */
-const SAMPLE_LOOKBACK_MS: Ms = 15 * 60_000;
 
 const EMPTY_METRICS_RESULT: MetricsCheckResult = {
   metrics: [],
@@ -105,6 +103,7 @@ const validateMetricsOnce = async (
   if (provider === null || spec.metrics.length === 0) return EMPTY_METRICS_RESULT;
   const bindToStable = (metrics: readonly MetricSpec[]): readonly BoundQuery[] =>
     buildStableQueries(input, target, cache, metrics);
+  const lookUpSeries = createSeriesLookupBySelector(provider, bindToStable, input);
   const resolution = await resolvePresets(
     spec.metrics,
     adaptPresetsToRoutes(input, target, cache),
@@ -114,14 +113,20 @@ const validateMetricsOnce = async (
       const error = findings.find(({ severity }) => severity === 'error');
       return error === undefined ? ok(true) : problem(error);
     },
-    createSeriesLookupBySelector(provider, bindToStable, input),
+    lookUpSeries,
   );
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
   const probes = listStableProbes(input, target, cache);
-  const queries = bindToStable(resolution.metrics).map((query) =>
+  const { metrics, providerCheck } = await checkAndPlanQueries(input, provider, resolution.metrics, bindToStable, {
+    target,
+    pods: input.workload.listPods(cache, target, 'stable'),
+    listSeries: async (selector) => (await lookUpSeries(selector)).map(({ id }) => parseSeriesLabels(id)),
+    canHoldWeight: input.hasController !== true,
+    hasGeneratedLoad: spec.load !== undefined,
+  });
+  const queries = bindToStable(metrics.map((metric) => findCounterMetric(metric) ?? metric)).map((query) =>
     query.probePaths === undefined ? query : { ...query, probePaths: probes.flatMap(({ path }) => path ?? []) },
   );
-  const providerCheck = await checkQueriesAgainstStable(input, provider, resolution.metrics, bindToStable);
   const { scrapeIntervalMs, counterIntervalMs = null, minPollIntervalMs } = providerCheck;
   const { allow } = spec.clusterOptions;
   // Informational findings are reported only for the user's own metrics, because a preset's selectors are known to be
@@ -142,7 +147,7 @@ const validateMetricsOnce = async (
   const stablePods = input.workload.observe(cache, target).stable?.replicas ?? 1;
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
   const result = {
-    metrics: resolution.metrics.map(withoutPreflightOnlyMetricFields),
+    metrics: metrics.map(withoutPreflightOnlyMetricFields),
     scrapeIntervalMs,
     counterIntervalMs,
     minPollIntervalMs,
@@ -156,8 +161,8 @@ const validateMetricsOnce = async (
     if (ahead?.metricsIgnoringScrapes.includes(name)) return 'not-counted';
     return ahead?.metrics.includes(name) || spec.providers.podScrape !== null ? 'maybe' : null;
   };
-  const comparativeMetrics = resolution.metrics
-    .filter(isComparativeMetric)
+  const comparativeMetrics = metrics
+    .flatMap((metric) => findCounterMetric(metric) ?? [])
     .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes))
     .map((metric) => withProvenProbes(metric, stableSamples.history))
     .map((metric) => withCountedScrapes(metric, stableSamples.history, classifyDirectScrapes(metric)));
@@ -170,50 +175,51 @@ const validateMetricsOnce = async (
     reportTo(findings),
   );
   const selectorProblems = collectFindings((report) => {
-    for (const metric of comparativeMetrics)
+    for (const metric of comparativeMetrics.filter(({ gate }) => gate === undefined))
       checkSelectorsAgainstHistory(spec, metric, stableSamples, customMetricNames.includes(metric.name), report);
   });
   const workerFindings = collectFindings((report) => {
     for (const metric of comparativeMetrics)
       checkMultiWorkerCounters(formatMetricLocation(metric), findMetricSample(stableSamples.history, metric), report);
   });
-  const waitingMetrics = comparativeMetrics.filter((metric) => doesMetricWaitForUsers(spec, metric));
+  const isReplacement = ({ name }: MetricSpec): boolean =>
+    metrics.some((metric) => metric.name === name && metric.kind === 'measured');
+  const waitingMetrics = comparativeMetrics.filter(
+    (metric) => !isReplacement(metric) && doesMetricWaitForUsers(spec, metric),
+  );
   const watchedHistory = await watchScrapedPods(input, waitingMetrics[0], queries, stableSamples);
   const lowTrafficFindings = collectFindings((report) => {
     for (const metric of waitingMetrics) {
       const history = watchedHistory ?? findMetricSample(userSamples.history, metric);
-      checkTrafficIsSufficient(formatMetricLocation(metric), history, spec, report, metric.signals);
+      checkTrafficIsSufficient(
+        formatMetricLocation(metric),
+        history,
+        withRequestMinimum(spec, metric),
+        report,
+        metric.signals,
+      );
     }
   });
   findings.push(...downgradeAllowedErrors(selectorProblems.map(downgradeIfDryRun), allow));
   findings.push(...workerFindings.slice(0, 1));
   // All metrics count the same requests, so low traffic is reported only once.
   if (!hasErrors(selectorProblems)) findings.push(...lowTrafficFindings.slice(0, 1));
+  // A replacement may never be used, so it must not be the only metric that detects hangs.
+  const calibratedMetrics = [...Map.groupBy(calibration.metrics, isReplacement).values()].flatMap((group) =>
+    withOneHangDetector(group, calibration.calibrations),
+  );
+  const withCalibration = (metric: MetricSpec): MetricSpec => {
+    const calibrated = calibratedMetrics.find(({ name }) => name === metric.name);
+    if (calibrated === undefined) return metric;
+    return metric.kind === 'measured' ? { ...metric, replacement: calibrated } : calibrated;
+  };
   return {
     ...result,
     ...calibration,
-    metrics: result.metrics.map((metric) => calibration.metrics.find(({ name }) => name === metric.name) ?? metric),
+    metrics: result.metrics.map(withCalibration),
     directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
     findings,
   };
-};
-
-/** Runs the metrics provider's own check, then the configuration checks that need stable's data. */
-const checkQueriesAgainstStable = async (
-  { spec, now, signal }: MetricsCheckInput,
-  source: MetricsProvider,
-  metrics: readonly MetricSpec[],
-  bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
-): Promise<ProviderCheckResult> => {
-  const providerCheck = await source.check(bind(metrics), signal);
-  const confirmedFindings = await confirmSuspectQueries(
-    metrics,
-    async (metric) => (await source.sample(bind([metric]), now - SAMPLE_LOOKBACK_MS, now, signal))[0],
-  );
-  // A suspicious threshold must not block `command: rollback`, so it becomes a warning.
-  const downgradeIfRollback = (metricFinding: Finding): Finding =>
-    spec.command === 'rollback' ? { ...metricFinding, severity: 'warning' } : metricFinding;
-  return { ...providerCheck, findings: [...confirmedFindings.map(downgradeIfRollback), ...providerCheck.findings] };
 };
 
 /** Lists stable's probes. Those of a sidecar have no path, because only history shows whether they reach the app. */
@@ -259,7 +265,11 @@ const buildStableQueries = (
   });
 };
 
-const isComparativeMetric = (metric: MetricSpec): metric is EvidenceSpec => metric.kind !== 'measured';
+/** `min-requests` does not apply to a query. */
+const withRequestMinimum = (spec: Spec, { gate }: EvidenceSpec): Spec => {
+  const { isMinRequestsPerStep: _, ...analysis } = spec.analysis;
+  return gate === undefined ? spec : { ...spec, analysis: { ...analysis, minRequests: MIN_REQUESTS_FOR_QUERY } };
+};
 
 /**
  * Downgrades a missing metric to a warning. Stable has no series while it is scaled to zero, and that must not reject
@@ -339,9 +349,9 @@ const watchScrapedPods = async (
   return recordIdleHistory({ clock, log, signal, scrape }, current, metric.signals);
 };
 
-/** Removes a metric's `suspectedMistakes`, which only pre-flight needs and which are not saved in the plan. */
+/** Removes the fields that only pre-flight needs, and that are not saved in the plan. */
 const withoutPreflightOnlyMetricFields = (metric: MetricSpec): MetricSpec => {
   if (metric.kind !== 'measured') return metric;
-  const { suspectedMistakes: _, ...rest } = metric;
+  const { suspectedMistakes: _mistakes, disabledChecks: _checks, ...rest } = metric;
   return rest;
 };

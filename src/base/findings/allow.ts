@@ -44,6 +44,9 @@ export const withoutAllowedWarnings = (findings: readonly Finding[], allow: read
     return severity === 'error' || entry === undefined || entry === allowedBy;
   });
 
+/** Released versions had these rules, so workflows may still list them. */
+const RETIRED_RULES = ['failure-limit-unreachable'];
+
 /**
  * Warns about `allow` entries that match no finding, so that typos are noticed. Valid rule ids and the values in
  * `METRIC_ALLOWANCES` never get this warning, because a workflow may need them in some runs only.
@@ -51,6 +54,7 @@ export const withoutAllowedWarnings = (findings: readonly Finding[], allow: read
 export const checkUnusedAllowEntries = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] => {
   const knownNames = [
     ...Object.keys(RULE_CATALOG),
+    ...RETIRED_RULES,
     ...Object.values(METRIC_ALLOWANCES),
     ...findings.flatMap((candidate) => candidate.allow ?? []),
   ];

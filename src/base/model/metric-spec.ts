@@ -109,6 +109,11 @@ const measuredMetricSchema = commonMetricSchema.extend({
   ...queryGateSchema.shape,
   /** True if the same query runs for both versions, so that its value is not the canary's. */
   isSameForBothVersions: flagSchema,
+  /**
+   * PromQL that shows whether such a query reads the canary. It returns 1 if it does, 0 if the canary has series that
+   * only `replacement` reads, and otherwise nothing.
+   */
+  scopeQuery: querySchema.exactOptional(),
   /** The metric that takes this one's place if the canary's first series show that the query leaves them out. */
   replacement: z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema]).exactOptional(),
 });
@@ -141,11 +146,17 @@ export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
    * against that data, and then removes this field.
    */
   readonly suspectedMistakes?: readonly StableCheck[];
+  /** The checks that the user turned off, in case pre-flight recognises the query. It then removes this field. */
+  readonly disabledChecks?: readonly Signal[];
 }
 
 /** Returns the `query` and thresholds that the user wrote for a metric, or null for a preset or plain counters. */
 export const findQueryGate = (spec: MetricSpec | undefined): QueryGate | null =>
   spec?.kind === 'measured' ? spec : (spec?.gate ?? null);
+
+/** True if a metric's responses are compared with the weight. A preset's latency leaves that to its error rate. */
+export const isCountingResponses = ({ kind, signals, gate }: CountedSpec | LatencySpec): boolean =>
+  signals !== undefined && (kind === 'counted' || gate !== undefined);
 
 /** True if the sequential test compares canary and stable on this metric. Otherwise only thresholds apply. */
 export const isComparedWithStable = (spec: MetricSpec): boolean =>

@@ -135,6 +135,26 @@ const uncountedErrorsSchema = z.object({
 /** The 5xx responses that appear in a metric's `requests` series, but that its `failures` series do not count. */
 export type UncountedErrors = Infer<typeof uncountedErrorsSchema>;
 
+const queryWindowSchema = z.object({
+  /** The requests that the query's value is computed from, oldest first. */
+  slots: z.array(
+    z.object({
+      readAt: instantSchema,
+      counts: buildPerVersionSchema(routeCountsSchema),
+      /** True if these requests have failed a measurement, so that they cannot fail a second one. */
+      hasFailed: flagSchema,
+    }),
+  ),
+  /** The requests that have left the window, except for those of a tolerated failure. */
+  earlierCounts: buildPerVersionSchema(routeCountsSchema),
+  /** When a measurement last failed. */
+  failedAt: instantSchema.exactOptional(),
+  /** Set while the value is beyond a threshold. It holds the weight, and ends the rollout once it is final. */
+  breach: z.object({ since: instantSchema, why: textSchema, isFinal: z.boolean() }).optional(),
+});
+/** The counted requests behind the value of a recognised query. */
+export type QueryWindow = Infer<typeof queryWindowSchema>;
+
 export const metricStateSchema = z.object({
   name: textSchema,
   /** The earliest time at which the metric is queried again. */
@@ -211,6 +231,9 @@ export const metricStateSchema = z.object({
   measurementsInStep: countSchema,
   /** True once a query that is the same for both versions has been seen to read a series of the canary. */
   readsCanary: flagSchema,
+  queryWindow: queryWindowSchema.optional(),
+  /** A latency metric's histogram in the current step, for the report. */
+  stepHistogram: buildPerVersionSchema(routeCountsSchema).optional(),
   /** For a `query` metric, the number of failed measurements in this step. */
   failedInStep: countSchema,
   /**

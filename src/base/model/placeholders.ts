@@ -1,4 +1,5 @@
 import { PLACEHOLDERS, type Placeholder } from './spec.ts';
+import type { Target } from './target.ts';
 
 /**
  * One occurrence of `{{name}}` in a query. `startOffset` is the offset of its first brace, and `endOffset` the offset
@@ -100,3 +101,17 @@ export const bindPlaceholders = (text: string, values: Readonly<Record<Placehold
   }
   return result + text.slice(offset);
 };
+
+/**
+ * Returns true if a query has a placeholder that expands differently for canary and stable. Under Flagger or Argo
+ * Rollouts, `{{deployment}}` and `{{service}}` do not always qualify, because both versions may share a Deployment name
+ * or a Service.
+ */
+export const canQuerySeparateVersions = (query: string, target: Target): boolean =>
+  findPlaceholders(query).some(
+    ({ name }) =>
+      name === 'pods' ||
+      name === 'arm' ||
+      (name === 'service' && target.canaryService !== null) ||
+      (name === 'deployment' && target.canaryDeployment !== target.deployment),
+  );

@@ -39,9 +39,11 @@ export type QueryGate = Infer<typeof queryGateSchema>;
 export type ValueUnit = NonNullable<QueryGate['valueUnit']>;
 
 const formulaSchema = z.object({
-  statistic: z.enum(['failure-ratio', 'quantile', 'mean']),
+  statistic: z.enum(['failure-ratio', 'slow-ratio', 'quantile', 'mean']),
   /** The rank of a quantile, such as 0.99. */
   rank: z.number().min(0).max(1).exactOptional(),
+  /** The bucket boundary above which a `slow-ratio` counts a request. */
+  bound: z.number().exactOptional(),
   offset: z.number(),
   factor: z.number(),
   /** The query's fixed range, or null for `{{window}}`. */
@@ -53,3 +55,12 @@ export type QueryFormula = Infer<typeof formulaSchema>;
 export const recognisedGateSchema = queryGateSchema.extend({ formula: formulaSchema });
 /** A gate whose value the action computes from the counters that its query reads. */
 export type RecognisedGate = Infer<typeof recognisedGateSchema>;
+
+/**
+ * A latency threshold of this many seconds was probably meant as milliseconds, which Flagger uses. Request histograms
+ * rarely have such a large bucket.
+ */
+export const IMPLAUSIBLE_LATENCY_SECONDS = 100;
+
+/** A release needs this many user requests on the canary. Fewer could be health probes that were not subtracted. */
+export const MIN_REQUESTS_FOR_QUERY = 4;

@@ -2,7 +2,7 @@
 import { formatBytes, formatNumber } from '../util/format.ts';
 import { FAILED_KEY, LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey } from './count-keys.ts';
 import type { MetricState } from './metric.ts';
-import type { MetricSpec } from './metric-spec.ts';
+import { findQueryGate, type MetricSpec } from './metric-spec.ts';
 import type { QueryFormula, QueryGate } from './query-gate.ts';
 import { listCountedBounds, type RouteCounts, sumOverRoutes } from './readings.ts';
 
@@ -23,10 +23,14 @@ export const computeHistogramQuantile = (counts: RouteCounts, rank: number): num
   return bounds.at(-1) ?? Number.NaN;
 };
 
-export const computeStatistic = ({ statistic, rank = 1 }: QueryFormula, counts: RouteCounts): number => {
+export const computeStatistic = ({ statistic, rank = 1, bound = 0 }: QueryFormula, counts: RouteCounts): number => {
   if (statistic === 'quantile') return computeHistogramQuantile(counts, rank);
   const requests = sumOverRoutes(counts, REQUESTS_KEY);
   if (statistic === 'mean') return sumOverRoutes(counts, LATENCY_SUM_KEY) / requests;
+  if (statistic === 'slow-ratio')
+    return listCountedBounds(counts).includes(bound)
+      ? sumOverRoutes(counts, toSlowCountKey(bound)) / requests
+      : Number.NaN;
   // Failures are queried apart from requests, and can be a scrape ahead.
   return Math.min(1, sumOverRoutes(counts, FAILED_KEY) / requests);
 };
@@ -87,4 +91,18 @@ export const getQueryScope = (
   if (spec?.kind !== 'measured' || !spec.isSameForBothVersions) return 'per-version';
   if (spec.provider !== undefined || spec.metricEndpoint !== undefined) return 'unknown';
   return state?.readsCanary ? 'service-wide' : 'without-canary';
+};
+
+/** Says what is wrong with a gate as it is written, and what to write instead. Returns null if it has no flaw. */
+export const describeQueryFlaw = (spec: MetricSpec): Record<'message' | 'advice', string> | null => {
+  const flaw = findQueryGate(spec)?.flaw;
+  if (flaw === undefined) return null;
+  const state = flaw.kind === 'cannot-fail' ? 'cannot fail as it is written' : 'reads only stable';
+  const effect =
+    spec.kind === 'measured' ? 'it cannot stop a bad version' : 'canary and stable are compared on its counters';
+  const advice =
+    flaw.correction === null
+      ? 'Give it a threshold that a bad canary would break.'
+      : `Write it like this:\n${flaw.correction}`;
+  return { message: `Metric "${spec.name}" ${state}, so ${effect}.`, advice };
 };

@@ -60,3 +60,13 @@ export const listCountedBounds = (counts: RouteCounts): readonly number[] => {
     .map((key) => Number.parseFloat(key.slice(1)));
   return [...new Set(bounds)].sort((a, b) => a - b);
 };
+
+/** Adds up counts without their HTTP routes. */
+export const mergeRoutes = (countsList: readonly RouteCounts[]): RouteCounts => {
+  const sum: Record<string, number> = {};
+  for (const [key, count] of Object.entries(addRouteCounts(countsList))) {
+    const mergedKey = toCountKey(parseCountKey(key)[0], '');
+    sum[mergedKey] = (sum[mergedKey] ?? 0) + count;
+  }
+  return sum;
+};

@@ -171,12 +171,16 @@ const stepMetricSchema = z.object({
   /** Stable's failure ratio (0 to 1), or its value of the `query`. */
   stable: z.number().nullable(),
   unit: textSchema.nullable(),
-  /** Each version's requests in the step, or null for a `query` metric. */
+  /** Each version's requests in the step, or null for a `query` that is not recognised. */
   requests: buildPerVersionSchema(countSchema).nullable(),
   /** The canary's requests without those that may have been probes. Unset if `requests` includes none. */
   minCanaryUserRequests: countSchema.exactOptional(),
-  /** Each version's failed or slow requests in the step, or null for a `query` metric. */
+  /** Each version's failed or slow requests in the step, or null for a `query` that does not count failures. */
   failures: buildPerVersionSchema(countSchema).nullable(),
+  /** The step's formatted latency. Only a latency metric without a `query` has it. */
+  latency: buildPerVersionSchema(textSchema.nullable())
+    .extend({ statistic: z.enum(['p99', 'mean']) })
+    .exactOptional(),
   /**
    * The evidence score against the canary, or null if the verdict has none. For a verdict of `failed` or `held`, it can
    * be the combined score of all metrics.

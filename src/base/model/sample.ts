@@ -166,3 +166,6 @@ export interface SampleRequest {
   /** True if the poll reads the pods' scrape times instead of the metrics' values. */
   readonly readsScrapeTimes?: true;
 }
+
+/** Names the sample of a metric's `scopeQuery`. A user's metric name cannot contain a line break. */
+export const toScopeSampleName = (metric: string): string => `${metric}\nscope`;

@@ -73,6 +73,24 @@ export const findFilteredOperand = (expression: Expression): Expression | null =
   return evaluateConstantExpression(left ?? undefined) === null ? left : right;
 };
 
+/** True for `x or vector(0)`, `x or 0 * y`, `x > 0` and `clamp_min(x, 1e-9)`, which only deal with missing data. */
+const isNoDataGuard = (expression: Expression): boolean => {
+  const [, right] = expression.args;
+  if (right === undefined || (expression.kind === 'binary' && expression.isBool)) return false;
+  const constant = evaluateConstantExpression(right);
+  if (isBinaryOperation(expression, 'or')) return constant !== null || toLinearForm(right).factor === 0;
+  if (isFunctionCall(expression, 'clamp_min')) return constant !== null && constant <= 1;
+  return isBinaryOperation(expression, '>', '>=', '!=') && (constant === 0 || Number.isNaN(constant));
+};
+
+/** Like `toLinearForm`, but also drops the guards against missing data. */
+export const toUnguardedLinearForm = (expression: Expression): LinearForm => {
+  const outer = toLinearForm(expression);
+  const [guarded] = outer.operand.args;
+  if (guarded === undefined || !isNoDataGuard(outer.operand)) return outer;
+  return addToLinearForm(scaleLinearForm(toUnguardedLinearForm(guarded), outer.factor), outer.offset);
+};
+
 /** Rounds away floating-point error, so that 99.9 / 100 is exactly 0.999. */
 export const roundOffFloatError = (value: number): number => Number(value.toPrecision(12));
 
@@ -80,6 +98,6 @@ export const roundOffFloatError = (value: number): number => Number(value.toPrec
 export const findQuantileScaleFactor = (query: string): number | null => {
   const expression = parsePromql(query);
   if (expression === null) return null;
-  const { offset, factor, operand } = toLinearForm(expression);
+  const { offset, factor, operand } = toUnguardedLinearForm(expression);
   return offset === 0 && factor > 0 && isFunctionCall(operand, 'histogram_quantile') ? factor : null;
 };

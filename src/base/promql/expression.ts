@@ -4,9 +4,10 @@
 import { findPlaceholders } from '../model/placeholders.ts';
 import { parsePromqlDuration } from '../util/promql-duration.ts';
 import type { Ms } from '../util/units.ts';
-import { compileLabelMatcher, type LabelMatcher } from './matcher.ts';
+import { compileLabelMatcher, formatSelector, type LabelMatcher } from './matcher.ts';
 import { parseSelectorNode, readPromqlIdentifier, type SelectorText } from './selectors.ts';
 import {
+  findSyntaxNodesByName,
   getSyntaxNodeSourceText,
   hasSyntaxError,
   listChildSyntaxNodes,
@@ -191,4 +192,20 @@ const parseGroupingClause = (clause: SyntaxNode | null, query: string): Grouping
 const buildSelectorExpression = (node: SyntaxNode, query: string): SelectorExpression => {
   const { selector, terms, naming } = parseSelectorNode(node, query);
   return { kind: 'selector', ...selector, matchers: terms.filter((term) => term !== naming).map(compileLabelMatcher) };
+};
+
+/** Rewrites the label matchers of each selector in a query. A selector whose matchers stay keeps its text. */
+export const mapQueryMatchers = (
+  query: string,
+  change: (matchers: readonly LabelMatcher[]) => readonly LabelMatcher[],
+): string => {
+  if (parsePromql(query) === null) return query;
+  let text = query;
+  for (const node of findSyntaxNodesByName(parseTreeWithPlaceholders(query).top, 'VectorSelector').toReversed()) {
+    const { metric, matchers } = buildSelectorExpression(node, query);
+    if (metric === null) continue;
+    const selector = formatSelector(metric, change(matchers));
+    if (selector !== formatSelector(metric, matchers)) text = text.slice(0, node.from) + selector + text.slice(node.to);
+  }
+  return text;
 };

@@ -57,3 +57,28 @@ export const unquotePromqlString = (literal: string): string => {
     },
   );
 };
+
+export const createLabelMatcher = (label: string, operator: string, value: string): LabelMatcher => {
+  const name = /^\w+$/.test(label) ? label : JSON.stringify(label);
+  return compileLabelMatcher({ text: `${name}${operator}${JSON.stringify(value)}`, label, operator, value });
+};
+
+/** Returns a matcher's value as a regular expression. Braces stay as they are, because placeholders have them. */
+export const toMatcherPattern = ({ operator, value }: LabelMatcher): string =>
+  operator.endsWith('~') ? value : value.replace(/[.*+?^$()|[\]\\]/g, '\\$&');
+
+export const formatSelector = (metric: string, matchers: readonly LabelMatcher[]): string => {
+  const texts = matchers.map(({ text }) => text);
+  return /^[\w:]+$/.test(metric)
+    ? `${metric}{${texts.join(', ')}}`
+    : `{${[JSON.stringify(metric), ...texts].join(', ')}}`;
+};
+
+export const listMatchersMissingFromSelector = (
+  matchers: readonly LabelMatcher[],
+  selector: { readonly matchers: readonly LabelMatcher[] },
+): readonly LabelMatcher[] =>
+  matchers.filter(
+    ({ label, operator, value }) =>
+      !selector.matchers.some((other) => other.label === label && other.operator === operator && other.value === value),
+  );

@@ -1,3 +1,4 @@
+import type { ValueUnit } from '../../base/model/query-gate.ts';
 import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { parsePromql } from '../../base/promql/expression.ts';
 import { getOwnValue } from '../../base/util/shape.ts';
@@ -67,7 +68,7 @@ export const getScalarText = (metric: MapTree, key: string): string => {
 };
 
 export interface MetricUnit {
-  readonly name: string;
+  readonly name: ValueUnit;
   readonly symbols: readonly string[];
   readonly dimension: UnitDimension;
   readonly factor: number;

@@ -5,7 +5,7 @@ import {
   isFunctionCall,
   type SelectorExpression,
 } from '../../base/promql/expression.ts';
-import type { LabelMatcher } from '../../base/promql/matcher.ts';
+import { type LabelMatcher, listMatchersMissingFromSelector } from '../../base/promql/matcher.ts';
 import { COUNTER_FUNCTIONS } from '../../base/promql/ranges.ts';
 import { classifyStatusMatcher, type ResponseOutcome } from '../../base/promql/statuses.ts';
 
@@ -119,17 +119,6 @@ const buildCounterSignature = ({ wrappers, selector }: CounterTerm): string =>
         : part.kind === 'range' && part.duration,
     ),
   ]);
-
-const listMatchersMissingFromSelector = (
-  matchers: readonly LabelMatcher[],
-  selector: SelectorExpression,
-): readonly LabelMatcher[] =>
-  matchers.filter(
-    ({ label, operator, value }) =>
-      !selector.matchers.some(
-        (matcher) => matcher.label === label && matcher.operator === operator && matcher.value === value,
-      ),
-  );
 
 const parseCounterDivision = ({ args }: Expression): CounterRatio | null => {
   const [numerator, denominator] = [parseCounterTerm(args[0], [0]), parseCounterTerm(args[1], [0, 1])];

@@ -1,9 +1,17 @@
-// Warns about `every` and `failure-limit` values that do not fit the length of the steps.
+// Warns about queries whose timing does not fit the steps or the canary's age.
 
 import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import { findPlaceholders } from '../../base/model/placeholders.ts';
+import {
+  type Expression,
+  isBinaryOperation,
+  listExpressionSelectors,
+  listSubexpressions,
+  parsePromql,
+} from '../../base/promql/expression.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { formatDurationInput } from '../text/durations.ts';
-import type { ConfigReporter, ReportWarning } from '../text/reporter.ts';
+import type { ConfigReporter } from '../text/reporter.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 /**
@@ -26,21 +34,37 @@ export const warnOfInfrequentMeasurements = (
 };
 
 /**
- * Warns if a metric's `failure-limit` cannot be exceeded, because even the longest step has time for too few
- * measurements. The count of failed measurements resets at each step.
+ * The shortest PromQL `offset` that triggers a warning about reading data from before the canary pods existed. The pods
+ * may run long enough to have data for a shorter offset.
  */
-export const warnOfUnreachableFailureLimit = (
+const MIN_LONG_OFFSET_MS = 3_600_000;
+
+/**
+ * Finds an `offset` that makes a query read a version's pods at a time before they existed. Returns null if there is
+ * none, or if the query uses `or` or `unless`, which may supply a fallback.
+ */
+const findOffsetOlderThanPods = (query: string): string | null => {
+  const parts = listSubexpressions(parsePromql(query));
+  if (parts.some((part) => isBinaryOperation(part, 'or', 'unless'))) return null;
+  // The PromQL parser attaches `offset` to a whole binary expression, although it applies only to the last selector.
+  const selectsByPods = (part: Expression): boolean =>
+    findPlaceholders(listExpressionSelectors(part).at(-1)?.text ?? '').some(({ name }) => name === 'pods');
+  for (const part of parts)
+    if (part.kind === 'shift' && (part.ms ?? 0) >= MIN_LONG_OFFSET_MS && selectsByPods(part)) return part.text;
+  return null;
+};
+
+export const warnOfOffsetsOlderThanPods = (
   metrics: readonly ConfiguredMetric[],
-  longestStepMs: Ms,
-  warn: ReportWarning,
+  warn: ConfigReporter['warn'],
 ): void => {
   for (const metric of metrics) {
-    if (metric.kind !== 'measured' || metric.provider !== undefined || metric.dryRun) continue;
-    const maxMeasurements = Math.floor(longestStepMs / metric.intervalMs) + 1;
-    if (metric.failureLimit < maxMeasurements) continue;
+    if (metric.kind !== 'measured' || metric.dryRun || metric.provider !== undefined) continue;
+    const offset = metric.onNoData === 'ignore' ? null : findOffsetOlderThanPods(metric.query);
+    if (offset === null) continue;
     warn(
-      'failure-limit-unreachable',
-      `Metric ${quoteUserValue(metric.name)} may never fail. \`failure-limit: ${metric.failureLimit}\` resets at each step, and a \`${formatDurationInput(longestStepMs)}\` step only has time for ${maxMeasurements === 1 ? 'one measurement' : `${maxMeasurements} measurements`}. Use \`failed-checks: ${metric.failureLimit + 1}\` instead, which holds the step while a measurement fails`,
+      'query-offset-before-pods',
+      `Metric ${quoteUserValue(metric.name)} has no data until the canary pods are older than ${quoteUserValue(offset)}. Compare with stable instead, using \`max-increase\`, or \`requests\` and \`failures\``,
     );
   }
 };

@@ -1,6 +1,6 @@
 import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
 import type { ProviderKind } from '../../base/model/provider-kind.ts';
-import { SIGNALS } from '../../base/model/signals.ts';
+import { QUERY_SIGNALS, SIGNALS } from '../../base/model/signals.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
 import { hasMisspeltKey } from '../reader/entry-keys.ts';
 import type { ReportError } from '../text/reporter.ts';
@@ -61,7 +61,17 @@ const ERROR_RATE_LIMIT_KEYS = ['ceiling', 'floor', 'slo', 'burn-rate'];
 const OPTION_KEYS_BY_KIND: Readonly<Record<MetricKind, readonly string[]>> = {
   counted: ERROR_RATE_LIMIT_KEYS,
   latency: [...ERROR_RATE_LIMIT_KEYS, 'bound', 'unit'],
-  measured: ['min', 'max', 'max-increase', 'max-decrease', 'unit', 'failure-limit', 'failed-checks', 'every'],
+  measured: [
+    'min',
+    'max',
+    'max-increase',
+    'max-decrease',
+    'unit',
+    'failure-limit',
+    'failed-checks',
+    'every',
+    ...QUERY_SIGNALS,
+  ],
   preset: [...ERROR_RATE_LIMIT_KEYS, 'bound', ...SIGNALS],
 };
 const ALL_DEFINING_KEYS = METRIC_KINDS.flatMap((kind) => DEFINING_KEYS[kind]);

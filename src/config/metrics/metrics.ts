@@ -171,6 +171,7 @@ const buildMetricSpec = (
       ? readPromqlField(fields, key, use)
       : readVendorQuery(fields, key, fields.provider);
   };
+  const disabledSignals = SIGNALS.filter((signal) => fields.readScalar(signal)?.value === false);
   switch (kind) {
     case 'counted': {
       const selectors = {
@@ -194,10 +195,10 @@ const buildMetricSpec = (
         unit: readMetricUnit(fields),
         ...readQueryThresholds(fields),
         ...buildThresholdConversions(fields),
+        ...(disabledSignals.length > 0 && { disabledChecks: disabledSignals }),
       };
     case 'preset': {
       const preset = resolvePresetAlias(fields.readScalar('preset')?.text ?? '');
-      const disabledSignals = SIGNALS.filter((signal) => fields.readScalar(signal)?.value === false);
       return {
         kind,
         ...common,

@@ -1,6 +1,8 @@
 import type { MeasuredSpec, StableCheck } from '../../base/model/metric-spec.ts';
 import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
+import { recogniseQuery } from '../../base/promql/recognise.ts';
 import {
+  findUnitByName,
   getScalarText,
   inferQueryUnit,
   METRIC_UNITS,
@@ -12,6 +14,7 @@ import {
 import type { ReportWarning } from '../text/reporter.ts';
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
+import { normalisePromql } from './normalise-query.ts';
 
 interface ThresholdWithUnit extends ThresholdQuantity {
   readonly thresholdKey: string;
@@ -68,16 +71,29 @@ export const warnOfSuspectUnits = (fields: MetricFields, warn: ReportWarning): v
   }
 };
 
+/** Returns the unit of a query with plain thresholds. A guess is left out, because a report would show it as a fact. */
+const findCertainUnit = ({ tree }: MetricFields): MetricUnit | undefined => {
+  const label = getScalarText(tree, 'unit');
+  const declaredUnit = findUnitByName(label);
+  if (label !== '' && declaredUnit === undefined) return undefined;
+  const statistic = recogniseQuery(normalisePromql(getScalarText(tree, 'query'), 'expression'))?.formula.statistic;
+  if (statistic === undefined) return declaredUnit;
+  const queryUnit = inferQueryUnit(tree, statistic === 'quantile' || statistic === 'mean' ? 'time' : 'ratio');
+  return queryUnit === null || queryUnit.determinedBy === 'guessed' ? declaredUnit : queryUnit.unit;
+};
+
 /**
  * Returns a metric's `min` and `max` as written, if they have a unit such as `5%` or `500ms`. Also returns pre-flight
  * checks that use stable's actual value to detect a conversion to the wrong unit.
  */
 export const buildThresholdConversions = (
   fields: MetricFields,
-): Pick<MeasuredSpec, 'thresholdsWithUnits' | 'suspectedMistakes'> => {
+): Pick<MeasuredSpec, 'thresholdsWithUnits' | 'suspectedMistakes' | 'valueUnit'> => {
   const thresholds = listThresholdsWithUnits(fields, ['min', 'max']);
-  if (thresholds.length === 0) return {};
+  const valueUnit = (thresholds[0]?.queryUnit?.unit ?? findCertainUnit(fields))?.name;
+  if (thresholds.length === 0) return valueUnit === undefined ? {} : { valueUnit };
   return {
+    ...(valueUnit && { valueUnit }),
     thresholdsWithUnits: Object.fromEntries(thresholds.map(({ thresholdKey, text }) => [thresholdKey, text])),
     suspectedMistakes: thresholds.flatMap(buildUnitSanityChecks),
   };

@@ -44,7 +44,7 @@ export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
   if (findMapEntry(tree, 'failure-limit') !== null && findMapEntry(tree, 'failed-checks') !== null)
     report(
       fields.locateKey('failed-checks'),
-      '`failure-limit` and `failed-checks` cannot be combined. After a failed measurement, the first lets the rollout advance and the second holds it. Remove one',
+      '`failure-limit` and `failed-checks` cannot be combined. The first counts failed measurements in each step, and the second in the whole rollout. Remove one',
     );
   return {
     min,

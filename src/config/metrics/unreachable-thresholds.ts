@@ -1,6 +1,7 @@
 // Finds `min` and `max` thresholds that no version could pass, or that none could fail.
 
 import { hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../base/model/metric-spec.ts';
+import { IMPLAUSIBLE_LATENCY_SECONDS } from '../../base/model/query-gate.ts';
 import { evaluateConstantExpression, roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { type Expression, isBinaryOperation, isFunctionCall, parsePromql } from '../../base/promql/expression.ts';
 import { findUnitByName } from '../hints/numbers.ts';
@@ -172,12 +173,6 @@ const checkComparisonDropsHealthyValues = (
   const message = `The comparison with ${comparedValue} filters out healthy values, so a healthy version has no data. Remove it from the query and rely on \`${key}\``;
   return { key, message, isCertain: !letsLimitThrough };
 };
-
-/**
- * A latency threshold of this many seconds was probably meant as milliseconds, which Flagger uses. Request histograms
- * rarely have such a large bucket.
- */
-const IMPLAUSIBLE_LATENCY_SECONDS = 100;
 
 const checkMillisecondThresholdOnSecondsQuery = (
   { query, min, max, unit, thresholdsWithUnits }: ThresholdedQuery,

@@ -4,7 +4,7 @@ import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
 import type { ProvidersSpec } from '../../base/model/providers-spec.ts';
 import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { ALL_TRAFFIC } from '../../base/util/units.ts';
-import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../metrics/measurement-timing.ts';
+import { warnOfInfrequentMeasurements } from '../metrics/measurement-timing.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
 import { rejectMetricsWithoutSource, warnOfUnusedScraping } from '../providers/metric-coverage.ts';
@@ -49,7 +49,6 @@ export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInpu
     rejectStepsExceedingTimeout(steps, timeoutMs, reader);
     rejectOnFailureHoldWithoutRouter(reader, inputs);
     warnOfInfrequentMeasurements(metrics ?? [], Math.min(...intervals), reader.warn);
-    warnOfUnreachableFailureLimit(metrics ?? [], Math.max(...intervals), reader.warn);
     warnOfApprovalExceedingTimeout(steps, policy.approval.timeoutMs, timeoutMs, reader.warn);
     rejectUntilWeightWithoutStep(reader, policy.until, steps);
   }

@@ -5,6 +5,7 @@ export { trackUncountedServerErrors } from './comparison/uncounted-errors.ts';
 export { countObservedCanaryPods, recordContainers } from './counting/counting.ts';
 export { excludeEarlierCanarySamples } from './counting/earlier-canary.ts';
 export { withUncountedGap } from './counting/gap.ts';
+export { isLowTrafficStep } from './counting/low-traffic.ts';
 export { computeMeasuredShare } from './counting/measured-share.ts';
 export {
   createMetricState,
@@ -21,10 +22,10 @@ export {
 export { withoutOtherVersionPods } from './counting/pod-filter.ts';
 export { prepareMetricForSaving } from './counting/saving.ts';
 export { computeScrapedPodShare } from './counting/step-traffic.ts';
-export { addMeasurementToTimeline } from './counting/timeline.ts';
 export { getFirstBucketStart, type MetricUpdate, updateCounterMetric } from './counting/update-metric.ts';
 export { subtractUserCounts } from './counting/user-counts.ts';
 export { withLearnedDispersion } from './service/dispersion-learning.ts';
 export { withMeasuredServiceProfile } from './service/profile.ts';
 export { sumCounterIncreases } from './service/stable-failures.ts';
+export { recordQueryMeasurement } from './thresholds/measurement.ts';
 export { meetsProratedMinimum, preferShortenedRangeSample, shortenQueryRanges } from './thresholds/query-range.ts';

@@ -17,8 +17,5 @@ export {
   MIN_FAILURES_FOR_ROLLBACK,
   ODDS_THRESHOLDS,
 } from './comparison/verdict.ts';
-export {
-  analyseThresholdMetric,
-  checkThresholds,
-  explainBreachCausedByOldVersion,
-} from './thresholds/threshold.ts';
+export { analyseRecognisedQuery } from './thresholds/recognised-verdict.ts';
+export { hasNonZeroWeight } from './thresholds/threshold.ts';

@@ -3,7 +3,7 @@ import { DEPLOYMENT, type Permission } from '../../base/kube/objects.ts';
 import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { ReleaseNote } from '../../base/model/controller-note.ts';
 import type { MetricSpec } from '../../base/model/metric-spec.ts';
-import { findPlaceholders } from '../../base/model/placeholders.ts';
+import { canQuerySeparateVersions, findPlaceholders } from '../../base/model/placeholders.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { Target } from '../../base/model/target.ts';
 import { formatWeight } from '../../base/util/format.ts';
@@ -54,20 +54,6 @@ export const explainUnreachableUntilWeight = (
   return `${formatWeight(until.weight)} is not a weight of ${formatObjectRef(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
 };
 
-/**
- * Returns true if a query has a placeholder that expands differently for canary and stable. Under Flagger or Argo
- * Rollouts, `{{deployment}}` and `{{service}}` do not always qualify, because both versions may share a Deployment name
- * or a Service.
- */
-const canQuerySeparateVersions = (query: string, target: Target): boolean =>
-  findPlaceholders(query).some(
-    ({ name }) =>
-      name === 'pods' ||
-      name === 'arm' ||
-      (name === 'service' && target.canaryService !== null) ||
-      (name === 'deployment' && target.canaryDeployment !== target.deployment),
-  );
-
 const getMainMetricQuery = (metric: MetricSpec): string => {
   if (metric.kind === 'counted') return metric.requests;
   if (metric.kind === 'latency') return metric.histogram;
@@ -114,7 +100,7 @@ export const prepareMetricAnalysis = async (
   const { provider, clock, log, cancelSignal: signal } = input;
   const workload = createWorkloadFromControllerPods(input.workload, snapshot);
   const metricsResult = await validateMetrics(
-    { spec, provider, presets, workload, clock, log, now: clock.now(), signal },
+    { spec, provider, presets, workload, clock, log, now: clock.now(), signal, hasController: true },
     target,
     snapshot.cache,
   );

@@ -190,9 +190,6 @@ export const CONFIG_CATALOG = {
   'metric-interval-too-long': defineConfigWarning(
     'A metric is measured less often than a step lasts. Measure more often, or lengthen the step.',
   ),
-  'failure-limit-unreachable': defineConfigWarning(
-    'A step has too few measurements to exceed `failure-limit`. Lower it, or lengthen the step.',
-  ),
   'threshold-unreachable': defineConfigError(
     'The query cannot cross its threshold, so every version would pass. Check the unit and direction.',
   ),
@@ -208,9 +205,7 @@ export const CONFIG_CATALOG = {
   'query-same-for-both-versions': defineConfigWarning(
     'A query has no placeholder for the version. Select by `{{pods}}` or `{{deployment}}`.',
   ),
-  'query-selects-by-app-name': defineConfigWarning(
-    'A query selects by a name that matches only stable, or both versions. Select by `{{pods}}`.',
-  ),
+  'query-selects-by-app-name': defineConfigWarning('The pod names in a query match only stable. Select by `{{pods}}`.'),
   'query-version-suffix': defineConfigWarning(
     'A placeholder is followed by `-primary` or `-canary`. Remove the suffix: the query runs once per version.',
   ),

@@ -4,6 +4,7 @@ import type { Concern } from '../../../base/model/concern.ts';
 import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { isComparedWithStable } from '../../../base/model/metric-spec.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import { formatProbeCondition, toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
@@ -84,14 +85,16 @@ const findVanishedRoute = ({ record }: Rollout, metric: MetricState): Concern | 
 const MAX_UNEXCLUDED_ERROR_RATE = 0.05;
 
 /** Reports an error rate whose 95% upper bound is far above stable's. The bound is Wilson's. */
-const findWeakEvidence = (metric: MetricState): Concern | null => {
+const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | null => {
   const { canary, stable } = metric.total;
   const { requests, failures } = canary;
   if (requests < 1) return null;
   const z = 1.645;
   const spread = z * Math.sqrt((failures * Math.max(0, requests - failures)) / requests + z ** 2 / 4);
   const upperBound = Math.min(1, (failures + z ** 2 / 2 + spread) / (requests + z ** 2));
-  if (upperBound - computeFailureRatio(stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
+  // The errors that a query's threshold accepts are no concern.
+  const isQuery = plan.metrics.some((spec) => spec.name === metric.name && !isComparedWithStable(spec));
+  if (upperBound - computeFailureRatio(isQuery ? canary : stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
   return {
     kind: 'weak-evidence',
     text: `The canary's ${formatCount(requests)} requests do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}${formatProbeCondition(metric)}. Lengthen \`interval\` or add \`load\` to detect more`,
@@ -102,6 +105,7 @@ const findWeakEvidence = (metric: MetricState): Concern | null => {
 const findUnconfirmedSlowdown = (rollout: Rollout, { name, latencyProfiles }: MetricState): Concern | null => {
   const spec = rollout.plan.metrics.find((metric) => metric.name === name);
   if (spec?.kind !== 'latency' || spec.bound !== null || spec.dryRun || latencyProfiles === undefined) return null;
+  if (!isComparedWithStable(spec)) return null;
   const slowdown = findReportableSlowdown(spec, latencyProfiles, measureRepairedShares(rollout));
   if (slowdown?.kind !== 'mean') return null;
   return {
@@ -123,6 +127,6 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
   if (isFinal) concerns.push(...rollout.analysis.metrics.map((metric) => findUnconfirmedSlowdown(rollout, metric)));
   const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
   if (isFinal && busiest !== undefined && rollout.checks.load?.answeredAt == null)
-    concerns.push(findWeakEvidence(busiest));
+    concerns.push(findWeakEvidence(rollout, busiest));
   return concerns.filter((concern) => concern !== null);
 };

@@ -3,6 +3,7 @@
 
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import { isCountingResponses } from '../../../base/model/metric-spec.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
 import { formatProbeCondition } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -141,6 +142,10 @@ const ERROR_METRIC_CHECKS = [
 ];
 const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held', 'pending'];
 
+/** Returns undefined if none of the verdicts keeps a step from ending. */
+export const findWorstVerdict = (verdicts: readonly (MetricVerdict | null)[]): MetricVerdict | undefined =>
+  VERDICTS_WORST_FIRST.flatMap((kind) => verdicts.find((verdict) => verdict?.kind === kind) ?? [])[0];
+
 /**
  * Combines the verdict on error rate or latency with the preset's additional checks. Those checks can only make the
  * verdict worse.
@@ -157,13 +162,13 @@ export const applyPresetChecks = (
   const input = { rollout, spec, signals, metricState };
   if (verdict.kind === 'failed')
     return spec.kind === 'counted' && verdict.cause === undefined ? appendWorstRouteToVerdict(input, verdict) : verdict;
-  const signalVerdicts = (spec.kind === 'counted' ? ERROR_METRIC_CHECKS : [checkBothVersionsDegraded]).flatMap(
+  const signalVerdicts = (isCountingResponses(spec) ? ERROR_METRIC_CHECKS : [checkBothVersionsDegraded]).flatMap(
     (check) => check(input) ?? [],
   );
   // A `pending` result of these checks only overrides a passing verdict. A step with too little traffic may move on
   // without a pass, and must then not wait for a successful canary request either.
   const verdicts = [verdict, ...signalVerdicts.filter(({ kind }) => kind !== 'pending' || verdict.kind === 'pass')];
-  return VERDICTS_WORST_FIRST.flatMap((kind) => verdicts.filter((candidate) => candidate.kind === kind))[0] ?? verdict;
+  return findWorstVerdict(verdicts) ?? verdict;
 };
 
 /**

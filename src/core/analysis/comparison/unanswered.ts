@@ -187,7 +187,7 @@ const findKnownRoutedShare = ({ plan, analysis: { rechecks = [] } }: Rollout): n
  */
 const countUsersMistakenForProbes = ({ plan, step }: Rollout, { name }: MetricState): number => {
   const spec = plan.metrics.find((metric) => metric.name === name);
-  const signals = spec?.kind === 'counted' ? spec.signals : undefined;
+  const signals = spec?.kind === 'measured' ? undefined : spec?.signals;
   if (signals === undefined || (signals.directScrape === undefined && signals.scrapeCounting !== 'maybe')) return 0;
   return 2 * (signals.probes.length + 1) * (plan.steps[step]?.canaryReplicas ?? 1);
 };

@@ -26,7 +26,7 @@ const THRESHOLD_FACTOR = 3;
 /** True if a metric already checks 5xx responses itself. */
 const checksServerErrorStatuses = (spec: MetricSpec): boolean => {
   if (spec.dryRun || spec.kind === 'latency') return false;
-  if (spec.kind === 'counted' && spec.signals !== undefined) return true;
+  if (spec.kind === 'counted' && spec.signals !== undefined && spec.gate === undefined) return true;
   const selectors = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.failures : spec.query));
   return selectors.some(({ matchers }) =>
     matchers.some(

@@ -56,9 +56,11 @@ export const canRunControl = (rollout: Rollout, spec: EvidenceSpec, symptom: Con
 };
 
 const findControlledSymptom = (
-  { kind }: EvidenceSpec,
-  { verdict: { cause } }: MetricState,
+  { kind, gate }: EvidenceSpec,
+  { verdict: { cause, evidenceScore, recheckCause } }: MetricState,
 ): Control['symptom'] | null => {
+  // A query's threshold applies whatever the cause.
+  if (gate !== undefined && evidenceScore === null && recheckCause === undefined) return null;
   if (cause === 'unanswered') return 'missing-responses';
   if (cause !== undefined && cause !== 'per-route') return null;
   return kind === 'latency' ? 'slowness' : 'first-failures';

@@ -1,6 +1,8 @@
 // Recognises steps with too little traffic for `min-requests`. Most services have them at their first weights.
 
 import type { MetricState } from '../../../base/model/metric.ts';
+import { findQueryGate } from '../../../base/model/metric-spec.ts';
+import type { Plan, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
@@ -27,22 +29,36 @@ const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, sha
   return Math.max(stable + canary, stableShare > 0 ? stable / stableShare : 0);
 };
 
+const MIN_STEP_REQUESTS_FOR_QUERY = 20;
+
+/** `min-requests` does not make a query wait longer, because a query may be about one rare route. */
+export const getRequestMinimum = (
+  { analysis, metrics }: Plan,
+  name: string,
+): Pick<PlannedAnalysis, 'minRequests' | 'carriesRequestsOver'> =>
+  findQueryGate(metrics.find((spec) => spec.name === name)) === null
+    ? analysis
+    : { minRequests: Math.min(analysis.minRequests, MIN_STEP_REQUESTS_FOR_QUERY), carriesRequestsOver: true };
+
 /** With sticky sessions, only new clients reach the canary. A service with few clients may have none in a step. */
-const isCanaryTrafficUnpredictable = ({ plan }: Rollout, { versionUnderTest }: MetricState): boolean =>
-  hasStickySessions(plan.target) && plan.analysis.carriesRequestsOver === true && versionUnderTest === 'canary';
+const isCanaryTrafficUnpredictable = ({ plan }: Rollout, { name, versionUnderTest }: MetricState): boolean =>
+  hasStickySessions(plan.target) &&
+  getRequestMinimum(plan, name).carriesRequestsOver === true &&
+  versionUnderTest === 'canary';
 
 /** True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. */
 export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean => {
-  const { analysis, steps } = rollout.plan;
+  const { steps } = rollout.plan;
+  const { minRequests, carriesRequestsOver } = getRequestMinimum(rollout.plan, metric.name);
   const step = steps[Math.min(rollout.step, rollout.record.steps.length - 1)];
   const rate =
-    analysis.carriesRequestsOver === true && metric.versionUnderTest === 'canary'
+    carriesRequestsOver === true && metric.versionUnderTest === 'canary'
       ? estimateTotalRequestRate(rollout, metric)
       : null;
   if (step === undefined || step.weight === 0) return false;
   if (isCanaryTrafficUnpredictable(rollout, metric)) return true;
   if (rate === null) return false;
-  return (rate * step.weight * step.intervalMs) / ALL_TRAFFIC < MIN_REQUESTS_MARGIN * analysis.minRequests;
+  return (rate * step.weight * step.intervalMs) / ALL_TRAFFIC < MIN_REQUESTS_MARGIN * minRequests;
 };
 
 /** True if the canary may plausibly have had no request yet. Its series only appears with the first request. */

@@ -6,6 +6,7 @@ import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { NO_EVIDENCE } from '../comparison/evidence.ts';
 import { getMetricCalibration } from '../comparison/verdict.ts';
+import { emptyQueryWindow } from '../thresholds/sliding-window.ts';
 
 export const NO_REQUEST_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 export const NO_PENDING_SHARE: PendingShareCounts = { stable: 0, canary: 0, scrapes: 0 };
@@ -87,8 +88,11 @@ export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState
   shareMeasurement: undefined,
   idleScrapes: 0,
   lastValues: { stable: null, canary: null },
+  queryWindow: metric.queryWindow && emptyQueryWindow(metric.queryWindow),
+  stepHistogram: undefined,
   measurementsInStep: 0,
-  failedInStep: 0,
+  // Flagger and Argo Rollouts raise the weight although a measurement fails, which must not renew `failure-limit`.
+  failedInStep: metric.verdict.kind === 'held' ? metric.failedInStep : 0,
   noDataSince: null,
   noDataReason: null,
   verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
@@ -106,6 +110,7 @@ export const NO_COMPARISON_STATE = {
   latencyProfiles: undefined,
   podAges: undefined,
   podHistory: undefined,
+  queryWindow: undefined,
 } as const;
 
 /** Clears a metric's evidence, because a version's behaviour before a fix or an update does not apply afterwards. */

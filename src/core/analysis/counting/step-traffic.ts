@@ -3,6 +3,7 @@
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
+import { isCountingResponses } from '../../../base/model/metric-spec.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -176,7 +177,7 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   const { controller, target, timings } = rollout.plan;
   // Traffic is not counted by step under Flagger or Argo Rollouts, because their weights are only known from their
   // status, which is some seconds late.
-  const isApplicable = spec.kind === 'counted' && spec.signals !== undefined && controller === undefined;
+  const isApplicable = isCountingResponses(spec) && controller === undefined;
   if (
     !isApplicable ||
     metric.versionUnderTest !== 'canary' ||

@@ -1,9 +1,9 @@
-// Records a metric's values over time, for the report's charts.
+// Records a metric's values over time, for the report's charts and its table of steps.
 
 import { LATENCY_SUM_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import { mergeRoutes, type ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { addToTimeline, type MetricTimeline } from '../../../base/model/timeline.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -18,6 +18,22 @@ const sumLatency = ({ counts }: ScrapeReading): number => {
   let sum = 0;
   for (const key in counts) if (key.startsWith(LATENCY_SUM_PREFIX)) sum += counts[key] ?? 0;
   return sum;
+};
+
+/** Adds scrapes to the chart and to the step's latency. A recognised query shows its own values instead. */
+export const recordReportFigures = (
+  rollout: Rollout,
+  spec: CountedSpec | LatencySpec,
+  metric: MetricState,
+  version: VersionRole,
+  readings: readonly ScrapeReading[],
+): Pick<MetricState, 'timeline' | 'stepHistogram'> => {
+  if (spec.gate !== undefined) return {};
+  const timeline = addScrapesToTimeline(rollout, spec, metric, version, readings);
+  if (spec.kind !== 'latency' || readings.length === 0) return { timeline };
+  const before = metric.stepHistogram ?? { canary: {}, stable: {} };
+  const added = readings.map((reading) => withAssumedProbesAsUsers(reading, 'latency').counts);
+  return { timeline, stepHistogram: { ...before, [version]: mergeRoutes([before[version], ...added]) } };
 };
 
 export const addScrapesToTimeline = (
@@ -53,7 +69,16 @@ export const addMeasurementToTimeline = (
   const intervalMs = Math.max(everyMs, provider?.bucketMs ?? 0);
   const isConsecutive = sampledAt !== null && now - sampledAt <= 2 * intervalMs;
   const from = isConsecutive ? Math.min(sampledAt, now - 1) : now - intervalMs;
-  const toPeriods = (sum: number | null) => (sum === null ? [] : [{ from, to: now, count: 1, failures: 0, sum }]);
+  return addValuesToTimeline(timeline, values, from, now);
+};
+
+export const addValuesToTimeline = (
+  timeline: MetricTimeline | undefined,
+  values: MetricState['lastValues'],
+  from: Ms,
+  to: Ms,
+): MetricTimeline => {
+  const toPeriods = (sum: number | null) => (sum === null ? [] : [{ from, to, count: 1, failures: 0, sum }]);
   const withCanary = addToTimeline(timeline, 'canary', toPeriods(values.canary));
   return addToTimeline(withCanary, 'stable', toPeriods(values.stable));
 };

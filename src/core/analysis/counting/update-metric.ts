@@ -1,6 +1,7 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import { findRunningControl } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -25,6 +26,7 @@ import {
   type PodScrapeCounts,
   recordFailureBurstsOfTestedVersion,
 } from '../service/overdispersion.ts';
+import { measureRecognisedQuery } from '../thresholds/counted-measurement.ts';
 import { checkAssumedProbes, mayHaveHadTraffic } from './assumed-probes.ts';
 import { type CountingOptions, countVersionRequests, type PollCounts, sumUserCounts } from './counting.ts';
 import { countScrapesPerPod } from './direct-scrape.ts';
@@ -45,7 +47,7 @@ import { findNonCounterSelectorKey } from './no-counter.ts';
 import { wereUsersSubtracted } from './probes.ts';
 import { findStableUpdateWindow } from './stable-update.ts';
 import { countStepTraffic } from './step-traffic.ts';
-import { addScrapesToTimeline } from './timeline.ts';
+import { recordReportFigures } from './timeline.ts';
 import { recordRequestsForTrafficShare, updateObservedTrafficShare } from './traffic-share.ts';
 import { addUserCounts } from './user-counts.ts';
 
@@ -97,11 +99,12 @@ export const updateCounterMetric = (
   const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
   const withObservedShare = updateObservedTrafficShare(measured, [canary.counterGap, stable.counterGap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
-  const updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
-  const noDataReason =
-    versionUnderTest === 'canary'
-      ? (canary.noDataReason ?? stable.noDataReason)
-      : (stable.noDataReason ?? canary.noDataReason);
+  const { gate } = spec;
+  let updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
+  if (gate !== undefined) updatedMetric = measureRecognisedQuery(rollout, gate, updatedMetric, { canary, stable }, now);
+  const [subject, reference] = versionUnderTest === 'canary' ? [canary, stable] : [stable, canary];
+  const needsReference = gate === undefined || gate.flaw !== undefined || hasRelativeThreshold(gate);
+  const noDataReason = subject.noDataReason ?? (needsReference ? reference.noDataReason : null);
   const podsWithCounterDrop = [...canary.podsWithCounterDrop, ...stable.podsWithCounterDrop];
   if (noDataReason !== null)
     return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), podsWithCounterDrop };
@@ -287,7 +290,7 @@ const updateVersionCounts = (
     metric: {
       ...next,
       ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.scrapedPodCount, scrapes),
-      timeline: addScrapesToTimeline(rollout, poll.spec, next, version, isControl ? [] : pollCounts.readings),
+      ...recordReportFigures(rollout, poll.spec, next, version, isControl ? [] : pollCounts.readings),
     },
   };
 };

@@ -40,7 +40,7 @@ interface ForecastInput {
  * `MetricsProvider.readHistory`. Returns null if no metric uses the sequential test, or with `route: selector`.
  */
 export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], historyMs: Ms): Forecast | null => {
-  const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
+  const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured').filter(({ gate }) => gate === undefined);
   // The forecast models versions that share the traffic, which they never do with `route: selector`.
   if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
   const schedule = buildForecastSchedule(plan);

@@ -1,7 +1,13 @@
 // Estimates the tolerance, dispersion and latency bounds of a metric from stable's history.
 
 import type { RequestCounts, SickPod } from '../../../base/model/evidence.ts';
-import type { CountedSpec, LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import {
+  type CountedSpec,
+  findQueryGate,
+  isCountingResponses,
+  type LatencySpec,
+  type MetricSpec,
+} from '../../../base/model/metric-spec.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -68,8 +74,7 @@ export const calibrateMetric = (
   const historySummary = summariseHistory(firstStream, withoutSickPod(firstStream));
   const recurringIncidentMs = Math.max(0, ...nonEmptyStreams.map(measureRecurringIncidentMs));
   const shouldLearn = (historySummary?.durationMs ?? 0) < MIN_FULL_HISTORY_MS;
-  const traffic =
-    metric.kind === 'counted' && metric.signals !== undefined ? measureRecentRequestRate(firstStream) : null;
+  const traffic = isCountingResponses(metric) ? measureRecentRequestRate(firstStream) : null;
   const dispersion = Math.max(1, ...estimates.map((estimate) => estimate.dispersion));
   return {
     dispersion: isSticky ? estimateDispersionForStickySessions(dispersion, nonEmptyStreams, shouldLearn) : dispersion,
@@ -303,7 +308,7 @@ const ERROR_METRICS_WEIGHT = 2 / 3;
  * weight 1.
  */
 export const computeMetricWeights = (metrics: readonly MetricSpec[]): Readonly<Record<string, number>> => {
-  const analysed = metrics.filter((metric) => metric.kind !== 'measured');
+  const analysed = metrics.filter((metric) => findQueryGate(metric) === null);
   const countMetricsOfKind = (kind: MetricSpec['kind']): number =>
     analysed.filter((metric) => metric.kind === kind && !metric.dryRun).length;
   const [errors, latencies] = [countMetricsOfKind('counted'), countMetricsOfKind('latency')];

@@ -17,7 +17,7 @@ import {
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
 
-const parseMetricPromql = ({ query, provider, metricEndpoint }: MeasuredSpec): Expression | null =>
+export const parseMetricPromql = ({ query, provider, metricEndpoint }: MeasuredSpec): Expression | null =>
   provider === undefined && metricEndpoint === undefined ? parsePromql(query) : null;
 
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */

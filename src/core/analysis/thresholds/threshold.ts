@@ -1,12 +1,14 @@
-import type { MetricVerdict } from '../../../base/model/metric.ts';
-import type { MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import { hasRelativeThreshold, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
+import type { QueryGate } from '../../../base/model/query-gate.ts';
+import { formatQueryValue } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { listExpressionSelectors, parsePromql } from '../../../base/promql/expression.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
-import { formatNumber } from '../../../base/util/format.ts';
-import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { formatNumber, formatVersionName } from '../../../base/util/format.ts';
+import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getMinRateWindowMs } from './query-windows.ts';
 
 /**
@@ -18,126 +20,88 @@ export type ThresholdResult =
   | { readonly kind: 'failed'; readonly why: string }
   | { readonly kind: 'unknown' };
 
+/** The least and the most that an equal version's value may be, as a multiple of the other version's. */
+export type ReferenceScale = readonly [lowest: number, highest: number];
+
 /**
  * Checks a measured value against a metric's thresholds. A value equal to a threshold passes. `max-increase` and
- * `max-decrease` can only fail if stable's value is above zero.
+ * `max-decrease` can only fail if the other version's value is above zero.
  */
 export const checkThresholds = (
-  spec: MeasuredSpec,
-  canary: number,
-  stable: number | null,
+  gate: QueryGate,
+  value: number,
+  referenceValue: number | null,
   subject: VersionRole = 'canary',
+  [lowestScale, highestScale]: ReferenceScale = [1, 1],
 ): ThresholdResult => {
-  const unit = spec.unit ?? '';
-  if (spec.max !== null && canary > spec.max) {
-    return {
-      kind: 'failed',
-      why: `${formatNumber(canary, unit)} exceeds the threshold of ${formatNumber(spec.max, unit)}`,
-    };
+  const { min, max, maxIncrease, maxDecrease } = gate;
+  const format = (number: number): string => formatQueryValue(gate, number);
+  const fail = (text: string): ThresholdResult => ({ kind: 'failed', why: `${format(value)} ${text}` });
+  if (max !== null && value > max) return fail(`exceeds the threshold of ${format(max)}`);
+  if (min !== null && value < min) return fail(`is below the minimum of ${format(min)}`);
+  if (!hasRelativeThreshold(gate)) return { kind: 'fine' };
+  if (referenceValue === null) return { kind: 'unknown' };
+  if (referenceValue <= 0) {
+    const isIncreaseKnown = maxIncrease === null || max !== null || (referenceValue === 0 && value <= 0);
+    // If neither version sold anything, there is no proof that the canary can sell.
+    const isDecreaseKnown = maxDecrease === undefined || value > 0;
+    return { kind: isIncreaseKnown && isDecreaseKnown ? 'fine' : 'unknown' };
   }
-  if (spec.min !== null && canary < spec.min) {
-    return {
-      kind: 'failed',
-      why: `${formatNumber(canary, unit)} is below the minimum of ${formatNumber(spec.min, unit)}`,
-    };
-  }
-  const reference = subject === 'canary' ? 'stable' : 'the canary';
-  const relativeResults = [
-    checkMaxIncrease(spec, canary, stable, reference),
-    checkMaxDecrease(spec, canary, stable, reference),
-  ];
-  return (
-    relativeResults.find(({ kind }) => kind === 'failed') ??
-    relativeResults.find(({ kind }) => kind === 'unknown') ??
-    WITHIN_THRESHOLDS
-  );
+
+  const describeReference = (scale: number): string =>
+    `${formatVersionName(getOtherVersion(subject))}'s ${format(referenceValue)}${scale === 1 ? '' : ', scaled to the weight,'}`;
+  const upperLimit = referenceValue * highestScale * (1 + (maxIncrease ?? 0));
+  if (maxIncrease !== null && value > upperLimit)
+    return fail(
+      `exceeds ${format(upperLimit)} (${describeReference(highestScale)} plus ${formatNumber(maxIncrease * 100, '%')})`,
+    );
+  const lowerLimit = referenceValue * lowestScale * (1 - (maxDecrease ?? 0));
+  if (maxDecrease !== undefined && value < lowerLimit)
+    return fail(
+      `is below ${format(lowerLimit)} (${describeReference(lowestScale)} minus ${formatNumber(maxDecrease * 100, '%')})`,
+    );
+  return { kind: 'fine' };
 };
 
-const WITHIN_THRESHOLDS: ThresholdResult = { kind: 'fine' };
+/** False for a version at weight 0, whose value reflects only its health probes. */
+export const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): boolean =>
+  version === 'canary' ? traffic.desired.canary > 0 : traffic.desired.canary < ALL_TRAFFIC;
 
-type RelativeCheck = (spec: MeasuredSpec, value: number, baseline: number | null, reference: string) => ThresholdResult;
+type FailureCounts = Pick<MetricState, 'failedInStep' | 'failedInRollout'>;
 
-const checkMaxIncrease: RelativeCheck = ({ maxIncrease, unit }, value, baseline, reference) => {
-  if (maxIncrease === null) return WITHIN_THRESHOLDS;
-  // A value at or below stable's is not an increase, even if both are zero.
-  if (baseline !== null && baseline >= 0 && value <= baseline) return WITHIN_THRESHOLDS;
-  if (baseline === null || baseline <= 0) return { kind: 'unknown' };
-  const limit = baseline * (1 + maxIncrease);
-  if (value <= limit) return WITHIN_THRESHOLDS;
-  const formatValue = (number: number): string => formatNumber(number, unit ?? '');
-  const allowanceText = `${reference}'s ${formatValue(baseline)} plus ${formatNumber(maxIncrease * 100, '%')}`;
-  return { kind: 'failed', why: `${formatValue(value)} exceeds ${formatValue(limit)} (${allowanceText})` };
+/** Unlike in Flagger, reaching `failed-checks` rolls back at once, and missing data is not a failed check. */
+export const hasTooManyFailedMeasurements = (
+  gate: QueryGate,
+  { failedInStep, failedInRollout }: FailureCounts,
+): boolean => (gate.failedChecks === null ? failedInStep > gate.failureLimit : failedInRollout >= gate.failedChecks);
+
+/** Returns a clause to append, which says how much of a gate's tolerance is used up. */
+export const formatFailedMeasurements = (gate: QueryGate, { failedInStep, failedInRollout }: FailureCounts): string => {
+  if (gate.failedChecks !== null)
+    return failedInRollout === 0 ? '' : ` (failed check ${failedInRollout} of ${gate.failedChecks})`;
+  if (gate.failureLimit === 0 || failedInStep === 0) return '';
+  return ` (${failedInStep} failed ${failedInStep === 1 ? 'measurement' : 'measurements'}, ${gate.failureLimit} tolerated)`;
 };
 
 /**
- * Checks a value against `max-decrease`. Zero on both versions counts as no data and not as a pass. For example, if
- * neither version sold anything, there is no proof that the canary can sell.
+ * Returns the verdict after a measurement. `failure` says why it failed, and is null if it passed. A tolerated failure
+ * holds the weight, because a step may have time for only one measurement.
  */
-const checkMaxDecrease: RelativeCheck = ({ maxDecrease, unit }, value, baseline, reference) => {
-  if (maxDecrease === undefined) return WITHIN_THRESHOLDS;
-  if (baseline !== null && value > 0 && value >= baseline) return WITHIN_THRESHOLDS;
-  if (baseline === null || baseline <= 0) return { kind: 'unknown' };
-  const limit = baseline * (1 - maxDecrease);
-  if (value >= limit) return WITHIN_THRESHOLDS;
-  const formatValue = (number: number): string => formatNumber(number, unit ?? '');
-  const allowanceText = `${reference}'s ${formatValue(baseline)} minus ${formatNumber(maxDecrease * 100, '%')}`;
-  return { kind: 'failed', why: `${formatValue(value)} is below ${formatValue(limit)} (${allowanceText})` };
-};
-
-export interface MeasurementCounts {
-  readonly measurements: number;
-  readonly failedInStep: number;
-  readonly failedInRollout: number;
-  /** The reason why the last measurement failed. Null if it passed. */
-  readonly lastFailureReason: string | null;
-  readonly versionUnderTest: VersionRole;
-}
-
-const formatVersionValueLabel = (subject: VersionRole): string => `${subject} value`;
-
-/**
- * Applies `failed-checks` as Flagger does. Failures are counted over the whole rollout, and the weight is held while a
- * check fails. Unlike in Flagger, reaching the limit rolls back at once instead of an interval later, and missing data
- * is not a failed check.
- */
-const evaluateFailedChecks = (
-  limit: number,
-  { measurements, failedInRollout, lastFailureReason, versionUnderTest }: MeasurementCounts,
+export const analyseThresholdMetric = (
+  gate: QueryGate,
+  counts: FailureCounts,
+  failure: string | null,
 ): MetricVerdict => {
-  const count = `failed check ${failedInRollout} of ${limit}`;
-  if (lastFailureReason !== null)
-    return {
-      kind: failedInRollout >= limit ? 'failed' : 'held',
-      evidenceScore: null,
-      explanation: `${formatVersionValueLabel(versionUnderTest)} ${lastFailureReason} (${count})`,
-    };
-  if (measurements === 0) return { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' };
-  const note =
-    failedInRollout === 0
-      ? 'within its thresholds'
-      : `within its thresholds again (${failedInRollout} of ${limit} failed checks)`;
-  return { kind: 'pass', evidenceScore: null, explanation: note };
-};
-
-/** Returns a threshold metric's verdict for the current step, from its measurements so far. */
-export const analyseThresholdMetric = (spec: MeasuredSpec, counts: MeasurementCounts): MetricVerdict => {
-  if (spec.failedChecks !== null) return evaluateFailedChecks(spec.failedChecks, counts);
-  if (counts.failedInStep > spec.failureLimit) {
-    const toleranceNote =
-      spec.failureLimit === 0 ? '' : ` (${counts.failedInStep} failed measurements, ${spec.failureLimit} tolerated)`;
-    const why = counts.lastFailureReason ?? 'was outside its thresholds earlier';
-    return {
-      kind: 'failed',
-      evidenceScore: null,
-      explanation: `${formatVersionValueLabel(counts.versionUnderTest)} ${why}${toleranceNote}`,
-    };
-  }
-  if (counts.measurements === 0) return { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' };
-  const note =
-    counts.failedInStep === 0
-      ? 'within its thresholds'
-      : `${counts.failedInStep} of ${spec.failureLimit} tolerated failures`;
-  return { kind: 'pass', evidenceScore: null, explanation: note };
+  const buildVerdict = (kind: MetricVerdict['kind'], text: string): MetricVerdict => ({
+    kind,
+    evidenceScore: null,
+    explanation: `${text}${formatFailedMeasurements(gate, counts)}`,
+  });
+  const hasFailed = hasTooManyFailedMeasurements(gate, counts);
+  if (failure !== null) return buildVerdict(hasFailed ? 'failed' : 'held', failure);
+  if (hasFailed && gate.failedChecks === null)
+    return buildVerdict('failed', 'the value was outside its thresholds earlier');
+  return buildVerdict('pass', 'within its thresholds');
 };
 
 /**

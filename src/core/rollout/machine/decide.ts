@@ -46,7 +46,7 @@ import { recordRolloutEvent } from './record.ts';
 import { describeSlowStable } from './slow-start.ts';
 import { enterPhase, enterStage, enterStageByName, findNextStageDefinition, findStageDefinition } from './stage.ts';
 import { advanceStepClock, isBlockedBySuspectMetric, listActiveWaits } from './step-clock.ts';
-import { isZeroWeightStep, wereAllMetricsQueriedInStage } from './step-gate.ts';
+import { findQueryBeyondThreshold, isZeroWeightStep, wereAllMetricsQueriedInStage } from './step-gate.ts';
 import { updateStepRecord } from './steps.ts';
 import { withUncomparedDigestWarnings } from './tag-drift.ts';
 import {
@@ -336,6 +336,12 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
   if (!hasAllTraffic && !hasStageFlag(stage, 'isFirstTrafficReturn')) return rollout;
   const lateErrors = hasAllTraffic ? describeLateErrors(rollout) : null;
   if (lateErrors !== null) return withConcern(rollout, { kind: 'late-errors', text: lateErrors });
+  const breach = hasAllTraffic ? findQueryBeyondThreshold(rollout) : undefined;
+  if (breach !== undefined)
+    return withWarnings(
+      rollout,
+      `The updated stable was last measured outside a threshold. ${breach.name}: ${breach.verdict.explanation}`,
+    );
   const missingData = describeMissingData(rollout);
   if (missingData !== null) {
     const trafficText = hasAllTraffic ? 'with all traffic' : 'with part of the traffic';

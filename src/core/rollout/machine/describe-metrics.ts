@@ -1,5 +1,8 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
+import { findQueryGate } from '../../../base/model/metric-spec.ts';
+import type { QueryGate } from '../../../base/model/query-gate.ts';
+import { formatQueryValue, getQueryScope } from '../../../base/model/query-value.ts';
 import {
   computeAssumedProbeShare,
   getReportedRouteCounts,
@@ -7,7 +10,7 @@ import {
 } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatNumber, formatRate } from '../../../base/util/format.ts';
-import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { formatLatencyQuantile, hasOnlyMeanLatency } from '../../analysis/figures.ts';
 import { getVersionUnderTest } from '../../analysis/samples.ts';
 import { describeStepLogErrors } from './logs.ts';
@@ -31,6 +34,8 @@ export const describeMetricState = (rollout: Rollout, state: MetricState, now: M
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
   const title = getMetricTitle(rollout.plan.metrics, state.name);
   if (spec === undefined) return `${title}: no data`;
+  const gate = findQueryGate(spec);
+  if (gate !== null) return `${title}: ${formatQueryValues(rollout, spec, gate, state)}`;
   const p99Text = formatP99Latencies(rollout, spec, state);
   if (p99Text !== null) return `${title} p99 so far: ${p99Text}`;
   const bound = state.streams[0]?.latencyBound ?? null;
@@ -51,11 +56,24 @@ const formatP99Latencies = (rollout: Rollout, spec: PlannedMetric, state: Metric
   return canary === null || stable === null ? null : `canary ${canary}, stable ${stable}`;
 };
 
+const formatQueryValues = (rollout: Rollout, spec: PlannedMetric, gate: QueryGate, state: MetricState): string => {
+  if (state.noDataSince !== null) return state.noDataReason ?? 'no data';
+  const subject = getVersionUnderTest(rollout);
+  const values: string[] = [];
+  for (const version of [subject, getOtherVersion(subject)]) {
+    const value = state.lastValues[version];
+    if (value === null) continue;
+    if (getQueryScope(spec, state) !== 'per-version') return formatQueryValue(gate, value);
+    values.push(`${version} ${formatQueryValue(gate, value)}`);
+  }
+  return values.length === 0 ? 'no value yet' : values.join(', ');
+};
+
 const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: MetricState, now: Ms): string => {
   if (state.noDataSince !== null) return state.noDataReason ?? 'no data';
   const versions: readonly VersionRole[] =
     getVersionUnderTest(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
-  if (spec.kind === 'measured' || hasOnlyMeanLatency(spec, state)) {
+  if (hasOnlyMeanLatency(spec, state)) {
     const stepMetric = toStepMetric(rollout, state);
     const values: string[] = [];
     for (const version of versions) {

@@ -3,6 +3,7 @@ import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { computeScrapedPodShare } from '../../analysis/samples.ts';
 import { getIdleScrapesNeededForDrain, shouldReadDrainCounters } from './drain-counters.ts';
+import { listRequestCountMetrics } from './observed-share.ts';
 
 /**
  * Describes what the canary's drain is still waiting for, or returns null once the canary is drained. One or two
@@ -20,9 +21,7 @@ export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
     rollout.analysis.metrics.some(({ idleScrapes }) => idleScrapes >= neededScrapes)
   )
     return null;
-  const countedMetric = rollout.analysis.metrics.find(
-    (metric) => isRequestCountMetric(rollout, metric.name) && metric.sampledAt !== null,
-  );
+  const countedMetric = listRequestCountMetrics(rollout).find(({ sampledAt }) => sampledAt !== null);
   const isQuiet =
     countedMetric !== undefined &&
     countedMetric.noDataSince === null &&
@@ -48,6 +47,3 @@ export const isDrainConfirmed = (rollout: Rollout, now: Ms): boolean =>
 /** True if a rollback with `route: replicas` stopped waiting while canary pods were still terminating. */
 const hasLingeringPodsInRollback = ({ phase, plan, observation }: Rollout): boolean =>
   isWithdrawingCanary({ phase }) && plan.capabilities.splitUnit === 'pods' && (observation?.canaryPods ?? 0) > 0;
-
-const isRequestCountMetric = (rollout: Rollout, name: string): boolean =>
-  rollout.plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured');

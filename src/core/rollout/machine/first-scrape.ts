@@ -14,6 +14,7 @@ import { MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import {
   describeMissingStableRequests,
   describeProviderDataWait,
+  findQueryBeyondThreshold,
   listMetricsThatCanFailRollout,
   listReasonsStepMustWait,
 } from './step-gate.ts';
@@ -96,7 +97,11 @@ export const describeWaitForMetricsAtWeight = (rollout: Rollout, now: Ms): strin
   const analysisText = isCanaryTested ? 'the analysis at full load' : 'the analysis of the updated stable';
   if (now - verifiedAt < plan.timings.finalHoldMs) return analysisText;
   if (isCanaryTested && mayOverloadReturn(rollout, now)) return 'the problem to return at full load, or to stay away';
-  if (now - verifiedAt >= getMaxWaitForMetricsMs(plan)) return null;
+  const isTimeUp = now - verifiedAt >= getMaxWaitForMetricsMs(plan);
+  // The canary can still be rolled back, so its query must recover or fail. The updated stable has the stage's deadline.
+  const breach = isCanaryTested || !isTimeUp ? findQueryBeyondThreshold(rollout) : undefined;
+  if (breach !== undefined) return `${breach.name} to be within its thresholds`;
+  if (isTimeUp) return null;
   const isScrapeMissing = listMetricsThatCanFailRollout(rollout).some(
     ([{ kind, provider }, metric]) =>
       kind !== 'measured' &&

@@ -14,7 +14,8 @@ const MIN_FAILURES = 20;
 export const describeLateErrors = ({ plan, analysis, record }: Rollout): string | null => {
   for (const { name, step } of analysis.metrics) {
     if (!plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted')) continue;
-    const before = record.steps.at(-1)?.metrics.find((metric) => metric.name === name)?.canary ?? null;
+    const { requests, failures } = record.steps.at(-1)?.metrics.find((metric) => metric.name === name) ?? {};
+    const before = requests?.canary && failures ? failures.canary / requests.canary : null;
     const counts = addRequestCounts(toReportedCounts(step.canary), toReportedCounts(step.stable));
     if (before === null || counts.failures < MIN_FAILURES) continue;
     if (computeFailureRatio(counts) < before + MIN_ERROR_RATE_RISE) continue;

@@ -1,7 +1,7 @@
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../../base/model/default-weights.ts';
 import { getMetricEntryName } from '../../../base/model/metric-label.ts';
-import { hasRelativeThreshold, type MetricSpec } from '../../../base/model/metric-spec.ts';
+import { findQueryGate, hasRelativeThreshold, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import {
   type Calibration,
   getNewVersionReplicas,
@@ -163,9 +163,10 @@ const checkStableHasTrafficToCompare = (
   metrics: readonly MetricSpec[],
   hasBaseline: boolean,
 ): Finding | null => {
-  const relativeMetric = metrics.find(
-    (metric) => metric.kind === 'measured' && hasRelativeThreshold(metric) && !metric.dryRun,
-  );
+  const relativeMetric = metrics.find((metric) => {
+    const gate = findQueryGate(metric);
+    return gate !== null && hasRelativeThreshold(gate) && !metric.dryRun;
+  });
   if (relativeMetric !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
     const message = `Metric ${relativeMetric.name} has a threshold relative to stable, but stable gets no traffic at 100%`;
     const advice = hasBaseline
@@ -173,7 +174,7 @@ const checkStableHasTrafficToCompare = (
       : 'Keep the weights below 100, or use `max`';
     return createFinding('weights-without-baseline', { where: 'weights', message, advice });
   }
-  const countedMetric = metrics.find((metric) => metric.kind !== 'measured' && !metric.dryRun);
+  const countedMetric = metrics.find((metric) => findQueryGate(metric) === null && !metric.dryRun);
   // With `route: selector`, a first weight of 100% is allowed, because the step at weight 0 before it measures stable's
   // baseline.
   if (countedMetric !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
@@ -299,12 +300,15 @@ const checkScrapeInterval = ({ scrapeIntervalMs, directScrape, metrics }: PlanIn
   report('scrape-interval-slow', { where: 'metrics', message, advice: 'Use a scrape interval of 15s or less' });
 };
 
+/** A query that is compared with stable is scored alone. Two of them then have the false positives of one preset. */
+const QUERY_EVIDENCE_WEIGHT = 0.5;
+
 const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: PlanInputs): PlannedAnalysis => {
   const { sensitivity, requireEvidence, ignoreFirstMs, minRequests, mode } = spec;
   const parts = computeMetricWeights(metrics);
   const byName = Object.entries(calibrations).map(([name, calibration]) => [
     name,
-    { ...calibration, evidenceWeight: parts[name] ?? 0 },
+    { ...calibration, evidenceWeight: parts[name] ?? QUERY_EVIDENCE_WEIGHT },
   ]);
   return {
     ...ODDS_THRESHOLDS[sensitivity],

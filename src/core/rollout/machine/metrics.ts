@@ -2,7 +2,7 @@ import type { SickPod } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
-import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import { isComparedWithStable, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Observation } from '../../../base/model/observation.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
@@ -10,14 +10,12 @@ import { hasStageFlag } from '../../../base/model/stages.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { formatCount, formatRatio } from '../../../base/util/format.ts';
-import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import type { Ms } from '../../../base/util/units.ts';
 import { findControlBeforePods } from '../../analysis/control.ts';
 import { POD_NAME_PATTERN } from '../../analysis/figures.ts';
 import { expireBaselines } from '../../analysis/recheck.ts';
 import {
-  addMeasurementToTimeline,
   countObservedCanaryPods,
-  describeUnusableSample,
   excludeEarlierCanarySamples,
   getVersionUnderTest,
   type MetricUpdate,
@@ -25,6 +23,7 @@ import {
   meetsProratedMinimum,
   preferShortenedRangeSample,
   recordContainers,
+  recordQueryMeasurement,
   type SampleLookup,
   trackUncountedServerErrors,
   updateCounterMetric,
@@ -36,14 +35,12 @@ import { getDirectScrapeInterval } from '../../analysis/timing.ts';
 import {
   analyseMatchStep,
   analyseMetrics,
-  analyseThresholdMetric,
+  analyseRecognisedQuery,
   applyHistoryTest,
   applyPresetChecks,
   applyUncountedErrors,
   buildMetricInput,
-  checkThresholds,
   countAnalysedSteps,
-  explainBreachCausedByOldVersion,
   getEvidenceStepIndex,
   getMetricCalibration,
   isBaselineStep,
@@ -51,19 +48,30 @@ import {
   withBaselineVerdict,
 } from '../../analysis/verdicts.ts';
 import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
+import { isAwaitingQueryScope, recordQueryScopes } from './query-scope.ts';
 
 /** Records the samples of one query in the state of their metrics, and updates the verdicts. */
 export const recordMetricSamples = (
-  rollout: Rollout,
+  before: Rollout,
   names: readonly string[],
   samples: readonly Sample[],
   now: Ms,
   queriedAt: Ms = now,
 ): Rollout => {
+  const rollout = recordQueryScopes(before, samples);
   const ownPodSamples = samples.map((sample) => withoutOtherVersionPods(sample, rollout.plan.target));
   const results = rollout.analysis.metrics.map((metric): MetricUpdate => {
     const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
-    if (spec === undefined || !names.includes(metric.name)) return { metric, podsWithCounterDrop: [] };
+    // The samples of a query that has just been replaced are not those of its replacement.
+    if (spec === undefined || !names.includes(metric.name) || !before.plan.metrics.includes(spec))
+      return { metric, podsWithCounterDrop: [] };
+    if (isAwaitingQueryScope(rollout, spec, metric)) {
+      const waiting = { ...metric, nextQueryAt: now + MAX_QUERY_INTERVAL_MS };
+      return {
+        metric: markMetricWithoutData(rollout, waiting, 'no data from the canary', now),
+        podsWithCounterDrop: [],
+      };
+    }
     const { metric: current, answers: getSample } = excludeEarlierCanarySamples(rollout, metric, spec, (version) =>
       ownPodSamples.find((sample) => sample.metric === metric.name && sample.version === version),
     );
@@ -106,6 +114,9 @@ export const recordMetricSamples = (
   );
 };
 
+const listComparedMetrics = ({ plan, analysis }: Rollout): readonly MetricState[] =>
+  analysis.metrics.filter(({ name }) => plan.metrics.some((spec) => spec.name === name && isComparedWithStable(spec)));
+
 /**
  * The number of failures per burst from which a warning is shown. With bursts of this size, a regression needs ten
  * times as many failures to be detected.
@@ -120,7 +131,7 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
   // While stable is tested, the bursts are the canary's, and no step is left to lengthen.
   if (getVersionUnderTest(rollout) === 'stable') return rollout;
   const newWarnings: string[] = [];
-  for (const { name, streams } of rollout.analysis.metrics) {
+  for (const { name, streams } of listComparedMetrics(rollout)) {
     const errors = streams.find(({ latencyBound }) => latencyBound === null);
     if (errors === undefined) continue;
     const { dispersion } = withLearnedDispersion(getMetricCalibration(rollout.plan.analysis, name), errors);
@@ -134,7 +145,7 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
 };
 
 const withSickPodWarnings = (rollout: Rollout): Rollout => {
-  const texts = rollout.analysis.metrics.flatMap(({ sickPod }) =>
+  const texts = listComparedMetrics(rollout).flatMap(({ sickPod }) =>
     sickPod === undefined ? [] : describeSickPod(sickPod),
   );
   const newWarnings = [...new Set(texts)].filter((text) => !rollout.record.warnings.includes(text));
@@ -282,9 +293,9 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   for (const state of metrics) {
     const spec = findMetricSpec(state);
     if (spec === undefined || spec.kind === 'measured' || state.versionUnderTest !== versionUnderTest) continue;
-    inputs.push(buildMetricInput(rollout, spec, state));
+    if (spec.gate === undefined) inputs.push(buildMetricInput(rollout, spec, state));
   }
-  const verdicts = analyseMetrics(inputs, {
+  const context = {
     analysis: plan.analysis,
     versionUnderTest,
     stepCount: countAnalysedSteps(rollout, versionUnderTest),
@@ -293,12 +304,15 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
     fullLoadStep: plan.steps.length,
     isLastStep: step === plan.steps.length - 1,
     canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
-  });
+  };
+  const verdicts = analyseMetrics(inputs, context);
   const byName = new Map(inputs.map(({ spec }, index) => [spec.name, verdicts[index]]));
   return metrics.map((metric) => {
     const spec = findMetricSpec(metric);
-    const verdict = byName.get(metric.name);
-    if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
+    if (spec === undefined || spec.kind === 'measured' || metric.versionUnderTest !== versionUnderTest) return metric;
+    if (spec.gate !== undefined)
+      return { ...metric, verdict: analyseRecognisedQuery(rollout, spec, spec.gate, metric, context) };
+    const verdict = byName.get(metric.name) ?? metric.verdict;
     const withErrors = applyUncountedErrors(rollout, spec, metric, applyHistoryTest(rollout, spec, metric, verdict));
     return { ...metric, verdict: applyPresetChecks(rollout, spec, metric, withErrors) };
   });
@@ -310,79 +324,4 @@ const recordDryRunFailure = (rollout: Rollout, metric: MetricState, now: Ms): Me
   const isDryRun = spec?.dryRun === true || rollout.plan.analysis.mode === 'dry-run';
   if (!isDryRun || metric.dryRunFailure !== null || metric.verdict.kind !== 'failed') return metric;
   return { ...metric, dryRunFailure: { at: now, step: rollout.step, explanation: metric.verdict.explanation } };
-};
-
-/**
- * Selects which result of a `query` metric to analyse: the one for its full time range, or the one for a range that
- * excludes older data. The shortened range is preferred for the canary.
- *
- * The updated stable has had traffic for only seconds, in which a good version may miss a threshold meant for minutes.
- * Its shortened range is therefore used only if the full range, which includes the old version, fails.
- */
-const selectSampleToAnalyse = (
-  spec: MeasuredSpec,
-  sample: Sample | undefined,
-  reference: number | null,
-): Sample | undefined => {
-  const isStableValue = sample?.version === 'stable' && sample.kind === 'value';
-  if (isStableValue && checkThresholds(spec, sample.value, reference).kind !== 'failed') return sample;
-  return preferShortenedRangeSample(sample);
-};
-
-const recordQueryMeasurement = (
-  rollout: Rollout,
-  metric: MetricState,
-  spec: MeasuredSpec,
-  getSample: SampleLookup,
-  now: Ms,
-): MetricState => {
-  const versionUnderTest = getVersionUnderTest(rollout);
-  const reference = preferShortenedRangeSample(getSample(getOtherVersion(versionUnderTest)));
-  // At full load, stable's value only reflects its health probes, so relative thresholds do not apply.
-  const isFullLoad = hasStageFlag(rollout.stage, 'isFullLoad');
-  const referenceValue = reference?.kind === 'value' && !isFullLoad ? reference.value : null;
-  const sample = selectSampleToAnalyse(spec, getSample(versionUnderTest), referenceValue);
-  const noDataReason = describeUnusableSample(sample, versionUnderTest);
-  if (noDataReason !== null || sample?.kind !== 'value')
-    return markMetricWithoutData(rollout, metric, noDataReason ?? `no value for ${versionUnderTest}`, now);
-  const isRangeShortened = sample !== getSample(versionUnderTest);
-  const limits = meetsProratedMinimum(rollout, spec, sample.value, isRangeShortened, now)
-    ? { ...spec, min: null }
-    : spec;
-  const result = checkThresholds(limits, sample.value, referenceValue, versionUnderTest);
-  const lastValues = {
-    [versionUnderTest]: sample.value,
-    [getOtherVersion(versionUnderTest)]: referenceValue,
-  } as Record<VersionRole, number | null>;
-  // Once stable has all traffic back, there is no canary to compare it with. Only its absolute thresholds apply then.
-  if (result.kind === 'unknown' && versionUnderTest === 'canary' && !isFullLoad)
-    return markMetricWithoutData(
-      rollout,
-      { ...metric, lastValues },
-      spec.maxDecrease === undefined
-        ? `\`max-increase\` needs a value above zero for ${getOtherVersion(versionUnderTest)}; add \`max\``
-        : `\`max-decrease\` needs a value above zero for ${getOtherVersion(versionUnderTest)}`,
-      now,
-    );
-  const isFailed = result.kind === 'failed';
-  const inheritedFailure =
-    isFailed && versionUnderTest === 'stable' && !isRangeShortened
-      ? explainBreachCausedByOldVersion(rollout, spec, now)
-      : null;
-  if (inheritedFailure !== null)
-    return markMetricWithoutData(rollout, { ...metric, lastValues }, inheritedFailure, now);
-  const newFailures = Number(isFailed);
-  const measurements = metric.measurementsInStep + 1;
-  const failedInStep = metric.failedInStep + newFailures;
-  const failedInRollout = metric.failedInRollout + newFailures;
-  const verdict = analyseThresholdMetric(spec, {
-    measurements,
-    failedInStep,
-    failedInRollout,
-    lastFailureReason: isFailed ? result.why : null,
-    versionUnderTest,
-  });
-  const counts = { lastValues, measurementsInStep: measurements, failedInStep, failedInRollout, verdict };
-  const timeline = addMeasurementToTimeline(spec, metric, lastValues, now);
-  return { ...metric, ...counts, timeline, noDataSince: null, noDataReason: null, sampledAt: now };
 };

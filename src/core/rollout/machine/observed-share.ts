@@ -4,10 +4,12 @@ import { hasMatchStep, isCountingMatchStep } from '../../../base/model/matched-u
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatCount, formatWeight } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../base/util/units.ts';
 import { computeMeasuredShare, computeScrapedPodShare } from '../../analysis/samples.ts';
+import type { EvidenceSpec } from '../../analysis/verdicts.ts';
 
 /**
  * The fewest requests that are enough to reveal a serious fault in a version. If this many were expected and none
@@ -15,11 +17,18 @@ import { computeMeasuredShare, computeScrapedPodShare } from '../../analysis/sam
  */
 export const MIN_MEANINGFUL_REQUESTS = 20;
 
-/** Returns the first metric that counts requests. The canary's traffic share is measured with it. */
-const findTrafficShareMetric = ({ plan, analysis }: Rollout): MetricState | undefined => {
-  const countedSpec = plan.metrics.find(({ kind }) => kind !== 'measured');
-  return analysis.metrics.find(({ name }) => name === countedSpec?.name);
+/** Lists the metrics that count requests. Recognised queries come last, because one may count a single route. */
+export const listRequestCountMetrics = ({ plan, analysis }: Rollout): readonly MetricState[] => {
+  const rank = ({ gate, signals }: EvidenceSpec): number =>
+    gate === undefined ? 0 : 2 - Number(isPresetCheckEnabled(signals, 'unanswered'));
+  return plan.metrics
+    .filter((spec) => spec.kind !== 'measured')
+    .filter(({ gate, signals }) => gate === undefined || signals !== undefined)
+    .sort((a, b) => rank(a) - rank(b))
+    .flatMap((spec) => analysis.metrics.filter(({ name }) => name === spec.name));
 };
+
+const findTrafficShareMetric = (rollout: Rollout): MetricState | undefined => listRequestCountMetrics(rollout)[0];
 
 /**
  * Returns the canary's share of the request rate, or null if a version has not been counted yet. Rates are used

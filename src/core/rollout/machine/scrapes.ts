@@ -5,7 +5,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
-import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../../analysis/samples.ts';
 import {
   computeFirstQueryDelay,
@@ -13,6 +13,7 @@ import {
   type HoldStep,
   type ScrapeRequirement,
 } from '../../analysis/timing.ts';
+import { hasNonZeroWeight } from '../../analysis/verdicts.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 
 // A metric query reflects a new weight only once every pod has been scraped since the weight was set. Waiting a fixed
@@ -91,9 +92,6 @@ const countPodsThatMustBeScraped = (rollout: Rollout, version: VersionRole): num
   if (version === 'stable') return Math.max(1, observation?.stable?.ready ?? 1);
   return phase === 'progressing' ? getCurrentStepReplicas(rollout) : Math.max(1, observation?.canary?.ready ?? 1);
 };
-
-const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): boolean =>
-  version === 'canary' ? traffic.desired.canary > 0 : traffic.desired.canary < ALL_TRAFFIC;
 
 interface StepScrapeRequirement {
   readonly requirement: ScrapeRequirement;

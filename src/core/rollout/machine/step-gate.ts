@@ -85,7 +85,7 @@ const findMetricWait = (rollout: Rollout, spec: MetricSpec, state: MetricState):
   const { name, onNoData } = spec;
   const { verdict, noDataSince, noDataReason } = state;
   if (noDataSince !== null) {
-    if (onNoData === 'ignore') return null;
+    if (onNoData === 'ignore' && !isBeyondThreshold(spec, state)) return null;
     return {
       kind: 'no-data',
       metric: name,
@@ -200,6 +200,13 @@ export const hasSuspectMetric = (rollout: Rollout): boolean =>
     ([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null,
   );
 
+/** Returns a query whose latest measurement is beyond a threshold, even if it has had no data since. */
+export const findQueryBeyondThreshold = (rollout: Rollout): MetricState | undefined =>
+  listMetricsThatCanFailRollout(rollout).find(([spec, state]) => isBeyondThreshold(spec, state))?.[1];
+
+const isBeyondThreshold = ({ kind }: MetricSpec, { verdict, queryWindow }: MetricState): boolean =>
+  verdict.kind === 'held' && (kind === 'measured' || queryWindow?.breach !== undefined);
+
 /**
  * True if the step's clock is stopped, because the rollout is paused or a metric has no data. A metric that looks worse
  * on the canary, or too few requests, holds the step only once its interval is over. Most such suspicions fade before
@@ -242,6 +249,8 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
       };
     }
   }
+  if (hasStageFlag(rollout.stage, 'isFullLoad') && findQueryBeyondThreshold(rollout)?.noDataSince != null)
+    return checkNoDataTimeout(rollout, now);
   if (rollout.phase !== 'progressing' || !hasStageFlag(rollout.stage, 'holdsStep')) return null;
   return (
     findLogsFailure(rollout) ??

@@ -1,5 +1,7 @@
 import type { CountsByVersion, RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { LatencySpec } from '../../../base/model/metric-spec.ts';
+import { scaleStatistic } from '../../../base/model/query-value.ts';
 import { toReportedCounts, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -7,7 +9,13 @@ import type { VerificationLevel } from '../../../base/model/traffic.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatTime } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency } from '../../analysis/figures.ts';
+import {
+  compareMeanLatency,
+  formatLatencyQuantile,
+  formatMeanLatency,
+  getMsPerHistogramUnit,
+  hasOnlyMeanLatency,
+} from '../../analysis/figures.ts';
 import {
   addRequestCounts,
   computeFailureRatio,
@@ -86,6 +94,7 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     verdict: metric.verdict.kind,
     odds: metric.verdict.evidenceScore,
     explanation: metric.verdict.explanation,
+    ...(spec?.kind === 'latency' && formatStepLatency(spec, metric)),
   };
   if (spec === undefined || spec.kind === 'measured') {
     return {
@@ -97,7 +106,7 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
       failures: null,
     };
   }
-  if (spec.kind === 'latency' && hasOnlyMeanLatency(spec, metric)) {
+  if (spec.kind === 'latency' && spec.gate === undefined && hasOnlyMeanLatency(spec, metric)) {
     const means = compareMeanLatency(metric.latencyProfiles?.decayedCounts ?? {});
     const unitMs = getMsPerHistogramUnit(spec);
     const values = means && {
@@ -113,7 +122,22 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     unit: null,
     ...toStepCounts(toReportedCountsByVersion(metric.step)),
     ...(assumedProbes && { minCanaryUserRequests: Math.round(requests) }),
+    ...(spec.gate && { ...metric.lastValues, unit: spec.gate.unit }),
+    ...(spec.gate && spec.kind === 'latency' && { failures: null }),
   };
+};
+
+const formatStepLatency = (spec: LatencySpec, { stepHistogram, step }: MetricState): Pick<StepMetric, 'latency'> => {
+  if (stepHistogram === undefined) return {};
+  const statistic = spec.form === undefined ? 'p99' : 'mean';
+  const format = (version: VersionRole): string | null => {
+    if (toReportedCounts(step[version]).requests === 0) return null;
+    return statistic === 'p99'
+      ? formatLatencyQuantile(spec, stepHistogram[version], 0.99)
+      : formatMeanLatency(spec, stepHistogram[version]);
+  };
+  const [canary, stable] = [format('canary'), format('stable')];
+  return (canary ?? stable) === null ? {} : { latency: { statistic, canary, stable } };
 };
 
 /** Counts are rounded, because subtracting probes or an earlier job's requests can leave fractions. */
@@ -158,7 +182,12 @@ export const addGapToEndedStep = (rollout: Rollout, before: readonly MetricState
     };
     const since = earlier.uncountedSince?.canary ?? earlier.uncountedSince?.stable ?? 0;
     const verdict = { verdict: 'ignored', odds: null, explanation: `not analysed after ${formatTime(since)}` } as const;
-    return { ...stepMetric, ...verdict, ...toStepCounts({ canary: addGap('canary'), stable: addGap('stable') }) };
+    const counts = toStepCounts({ canary: addGap('canary'), stable: addGap('stable') });
+    const spec = rollout.plan.metrics.find(({ name }) => name === stepMetric.name);
+    const formula = spec?.kind === 'counted' ? spec.gate?.formula : undefined;
+    const toValue = (ratio: number | null): number | null =>
+      ratio === null || !formula ? ratio : scaleStatistic(formula, ratio);
+    return { ...stepMetric, ...verdict, ...counts, canary: toValue(counts.canary), stable: toValue(counts.stable) };
   });
   return updateRollout(rollout, { record: { steps: [...rollout.record.steps.slice(0, -1), { ...record, metrics }] } });
 };

@@ -4,7 +4,7 @@ import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.t
 import { getStaticPlaceholderValues } from '../../../base/model/placeholder-names.ts';
 import { bindPlaceholders } from '../../../base/model/placeholders.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
+import { type BoundQuery, type Sample, toScopeSampleName } from '../../../base/model/sample.ts';
 import type { Placeholder } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
@@ -126,6 +126,14 @@ const withRolloutQueryOptions = (
   };
 };
 
+/** Lists the `scopeQuery` of each metric that is not known to read the canary yet, as a metric of its own. */
+const listOpenScopeQueries = (metrics: readonly MetricSpec[], { analysis }: Rollout): readonly MetricSpec[] =>
+  metrics.flatMap((spec) => {
+    const readsCanary = analysis.metrics.some((metric) => metric.name === spec.name && metric.readsCanary);
+    if (spec.kind !== 'measured' || spec.scopeQuery === undefined || readsCanary) return [];
+    return { ...spec, name: toScopeSampleName(spec.name), query: spec.scopeQuery };
+  });
+
 /** Builds each metric's query once for each version, with the placeholders filled in for that version. */
 export const bindMetricQueries = (
   metrics: readonly MetricSpec[],
@@ -140,42 +148,49 @@ export const bindMetricQueries = (
   },
 ): readonly BoundQuery[] => {
   const pods = workload.podsExpression(cache, target);
-  return metrics.flatMap((spec) =>
-    (options.versions ?? VERSIONS).map((version) => {
-      const values = buildPlaceholderValues(target, version, pods[version], options.windowMs);
-      const common = {
-        metric: spec.name,
-        version: version,
-        replicaLabels: spec.replicaLabels,
-        podList: workload.getPodsRef(cache, target, version),
-        ...(spec.kind !== 'measured' &&
-          spec.signals !== undefined && { probePaths: spec.signals.probes.flatMap(({ route }) => route ?? []) }),
+  const bindToVersion = (spec: MetricSpec, version: VersionRole): BoundQuery => {
+    const values = buildPlaceholderValues(target, version, pods[version], options.windowMs);
+    const common = {
+      metric: spec.name,
+      version: version,
+      replicaLabels: spec.replicaLabels,
+      podList: workload.getPodsRef(cache, target, version),
+      ...(spec.kind !== 'measured' &&
+        spec.signals !== undefined && { probePaths: spec.signals.probes.flatMap(({ route }) => route ?? []) }),
+    };
+    const metricEndpoint = spec.metricEndpoint && bindEndpointPlaceholders(spec.metricEndpoint, values);
+    if (metricEndpoint !== undefined)
+      return {
+        ...buildMetricQueryForVersion(
+          spec,
+          common,
+          (text) => bindEndpointQueryPlaceholders(metricEndpoint, text, values),
+          options.rawQueryMode ?? null,
+        ),
+        metricEndpoint,
       };
-      const metricEndpoint = spec.metricEndpoint && bindEndpointPlaceholders(spec.metricEndpoint, values);
-      if (metricEndpoint !== undefined)
-        return {
-          ...buildMetricQueryForVersion(
-            spec,
-            common,
-            (text) => bindEndpointQueryPlaceholders(metricEndpoint, text, values),
-            options.rawQueryMode ?? null,
-          ),
-          metricEndpoint,
-        };
-      if (spec.provider !== undefined)
-        return {
-          ...buildMetricQueryForVersion(spec, common, (text) => text, options.rawQueryMode ?? null),
-          provider: { ...spec.provider, values },
-        };
-      const fillPlaceholders = (text: string): string => bindPlaceholders(text, values);
-      const query = withScrapeTargetSelectors(
-        buildMetricQueryForVersion(spec, common, fillPlaceholders, options.rawQueryMode ?? null),
-        spec,
-        fillPlaceholders,
-      );
-      return withRolloutQueryOptions(query, spec, fillPlaceholders, options.samplingContext);
-    }),
+    if (spec.provider !== undefined)
+      return {
+        ...buildMetricQueryForVersion(spec, common, (text) => text, options.rawQueryMode ?? null),
+        provider: { ...spec.provider, values },
+      };
+    const fillPlaceholders = (text: string): string => bindPlaceholders(text, values);
+    const query = withScrapeTargetSelectors(
+      buildMetricQueryForVersion(spec, common, fillPlaceholders, options.rawQueryMode ?? null),
+      spec,
+      fillPlaceholders,
+    );
+    return withRolloutQueryOptions(query, spec, fillPlaceholders, options.samplingContext);
+  };
+  const queries = metrics.flatMap((spec) =>
+    (options.versions ?? VERSIONS).map((version) => bindToVersion(spec, version)),
   );
+  if (options.samplingContext === undefined || options.rawQueryMode != null) return queries;
+  const scopeMetrics = listOpenScopeQueries(metrics, options.samplingContext.rollout);
+  return [
+    ...queries,
+    ...bindMetricQueries(scopeMetrics, workload, cache, target, { windowMs: options.windowMs, versions: ['canary'] }),
+  ];
 };
 
 /**

@@ -1,0 +1,88 @@
+// Checks the metrics against stable's data, and reports the `query` metrics that cannot stop a bad version.
+
+import type { RuleId } from '../../base/findings/catalog/index.ts';
+import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { findQueryGate, type MetricSpec } from '../../base/model/metric-spec.ts';
+import { describeQueryFlaw } from '../../base/model/query-value.ts';
+import type { BoundQuery } from '../../base/model/sample.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
+import type { Ms } from '../../base/util/units.ts';
+import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
+import { formatMetricLocation } from '../preset-findings.ts';
+import { confirmSuspectQueries } from '../suspect-queries.ts';
+import { planQueryMetric, type QueryContext, withCanaryNameAsPlaceholder } from './plan-queries.ts';
+
+/** These findings describe how Prometheus evaluates a query, and do not apply once its counters are read. */
+const EVALUATION_RULES: readonly RuleId[] = ['query-stable-zero', 'query-failures-only', 'query-nan'];
+
+const findLastBucketFinding = (findings: readonly Finding[], metric: MetricSpec): Finding | undefined =>
+  findings.find(({ rule, where }) => rule === 'histogram-max-unreachable' && where === formatMetricLocation(metric));
+
+const adaptQueryFindings = (
+  providerFindings: readonly Finding[],
+  metrics: readonly MetricSpec[],
+): readonly Finding[] => {
+  let findings = [...providerFindings];
+  for (const metric of metrics) {
+    const gate = findQueryGate(metric);
+    if (gate === null) continue;
+    const where = formatMetricLocation(metric);
+    const isRecognised = metric.kind !== 'measured';
+    if (isRecognised)
+      findings = findings.filter((finding) => finding.where !== where || !EVALUATION_RULES.includes(finding.rule));
+    const lastBucket = findLastBucketFinding(findings, metric);
+    const text = describeQueryFlaw(metric);
+    if (lastBucket !== undefined && isRecognised)
+      findings[findings.indexOf(lastBucket)] = { ...lastBucket, severity: 'warning' };
+    if (text === null) continue;
+    const rule = gate.flaw?.kind === 'cannot-fail' ? 'threshold-unreachable' : 'query-selects-by-app-name';
+    findings.push(createFinding(rule, { where, ...text, severity: 'warning' }));
+  }
+  return findings;
+};
+
+/**
+ * How far back a pre-flight query for stable's data reaches. Providers that aggregate into time buckets publish them
+ * minutes late.
+ */
+const SAMPLE_LOOKBACK_MS: Ms = 15 * 60_000;
+
+/** Returns the counters that a metric reads, or will read if it is replaced. */
+export const findCounterMetric = (metric: MetricSpec): EvidenceSpec | undefined =>
+  metric.kind === 'measured' ? metric.replacement : metric;
+
+/** Checks each metric as the user wrote it, and returns it as the rollout measures it. */
+export const checkAndPlanQueries = async (
+  { spec, now, signal }: { readonly spec: Spec; readonly now: Ms; readonly signal: AbortSignal },
+  provider: MetricsProvider,
+  configuredMetrics: readonly MetricSpec[],
+  bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
+  context: QueryContext,
+): Promise<{ readonly metrics: readonly MetricSpec[]; readonly providerCheck: ProviderCheckResult }> => {
+  const written = await Promise.all(configuredMetrics.map((metric) => withCanaryNameAsPlaceholder(metric, context)));
+  let check = await provider.check(bind(written), signal);
+  const mistakes = await confirmSuspectQueries(
+    written,
+    async (metric) => (await provider.sample(bind([metric]), now - SAMPLE_LOOKBACK_MS, now, signal))[0],
+  );
+  let metrics = written;
+  if (!check.findings.some(({ rule }) => rule === 'metrics-provider-unreachable'))
+    metrics = await Promise.all(
+      written.map((metric) =>
+        planQueryMetric(metric, findLastBucketFinding(check.findings, metric) !== undefined, context),
+      ),
+    );
+
+  // With `scrape`, a check chooses where each counter is read, and so how often.
+  const counterMetrics = metrics.flatMap((metric) => findCounterMetric(metric) ?? []);
+  if ((spec.providers.podScrape ?? spec.providers.routerScrape) !== null && counterMetrics.some(({ gate }) => gate)) {
+    const { counterIntervalMs, minPollIntervalMs } = await provider.check(bind(counterMetrics), signal);
+    if (counterIntervalMs !== undefined) check = { ...check, counterIntervalMs, minPollIntervalMs };
+  }
+  // A suspicious threshold must not block `command: rollback`, so it becomes a warning.
+  const downgradeIfRollback = (finding: Finding): Finding =>
+    spec.command === 'rollback' ? { ...finding, severity: 'warning' } : finding;
+  const findings = [...mistakes.map(downgradeIfRollback), ...adaptQueryFindings(check.findings, metrics)];
+  return { metrics, providerCheck: { ...check, findings } };
+};

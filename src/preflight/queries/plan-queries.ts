@@ -1,0 +1,203 @@
+// Decides how each `query` metric is measured: from its counters like a preset, or by the metrics provider.
+
+import { detectRouteLabels, isProbeRoute } from '../../base/model/http-routes.ts';
+import { hasRelativeThreshold, type MeasuredSpec, type MetricSpec } from '../../base/model/metric-spec.ts';
+import { findPlaceholders } from '../../base/model/placeholders.ts';
+import {
+  IMPLAUSIBLE_LATENCY_SECONDS,
+  type QueryFormula,
+  type QueryGate,
+  queryGateSchema,
+} from '../../base/model/query-gate.ts';
+import { scaleStatistic } from '../../base/model/query-value.ts';
+import { QUERY_SIGNALS, SIGNALS } from '../../base/model/signals.ts';
+import type { Target } from '../../base/model/target.ts';
+import { hasVersionPlaceholder, listExpressionSelectors, parsePromql } from '../../base/promql/expression.ts';
+import { type RecognisedQuery, recogniseQuery } from '../../base/promql/recognise.ts';
+import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
+import { EMPTY_SIGNALS } from '../preset-metrics.ts';
+import { findStatusLabel } from '../preset-signals.ts';
+import {
+  allowCanaryLabels,
+  buildScopeQuery,
+  excludesCanaryPods,
+  findStablePodLabel,
+  isSameForBothVersions,
+  isSidecarMetric,
+  listSelectorsWithoutErrorFilters,
+  replaceNamesWithPlaceholders,
+  type SeriesLabels,
+  type StableIdentity,
+  selectByVersion,
+} from './scope.ts';
+
+export interface QueryContext extends StableIdentity {
+  /** Returns the labels of the series that a selector matches for stable. */
+  readonly listSeries: (selector: string) => Promise<readonly SeriesLabels[]>;
+  /** False under Flagger or Argo Rollouts, which do not hold a weight until a value is certain. */
+  readonly canHoldWeight: boolean;
+  /** True with `load`. A query measures the generated requests too, which the counting of users leaves out. */
+  readonly hasGeneratedLoad: boolean;
+}
+
+const isPromqlQuery = (metric: MeasuredSpec): boolean =>
+  metric.provider === undefined && metric.metricEndpoint === undefined;
+
+const listQuerySeries = async (query: string, { listSeries }: QueryContext): Promise<readonly SeriesLabels[]> =>
+  (await Promise.all(listSelectorsWithoutErrorFilters(query).map(listSeries))).flat();
+
+/** Gives a query that names the canary a value for stable too. The query that runs for the canary stays the same. */
+export const withCanaryNameAsPlaceholder = async (metric: MetricSpec, context: QueryContext): Promise<MetricSpec> => {
+  const { target } = context;
+  if (metric.kind !== 'measured' || !isPromqlQuery(metric)) return metric;
+  if (!context.canHoldWeight || !isSameForBothVersions(metric, target)) return metric;
+  const query = replaceNamesWithPlaceholders(metric.query, target.canaryDeployment, target.canaryService);
+  return query !== metric.query && (await listQuerySeries(query, context)).length > 0 ? { ...metric, query } : metric;
+};
+
+const REQUEST_METRIC = /request|response|http|rpc|api|server|latency/i;
+const OTHER_WORK_METRIC =
+  /(?:^|[_.:])(?:client|outbound|outgoing|egress|external|downstream|dependency|db|database|\w*sql|redis|mongo\w*|kafka|cache|queue|jobs?|tasks?|size|bytes)[_.:]/i;
+
+/**
+ * True if the series count the requests that the service gets. Only those must follow the weight. A good version may
+ * well send fewer database queries, which must not look like a hang.
+ */
+const countsIncomingRequests = (selector: string, series: readonly SeriesLabels[], { deployment }: Target): boolean => {
+  const [parsed] = listExpressionSelectors(parsePromql(selector));
+  const name = (parsed?.metric ?? '').replace(`${deployment.replaceAll('-', '_')}_`, '');
+  const routeLabels = detectRouteLabels(series);
+  const selectsProbes = parsed?.matchers.some(
+    ({ label, operator, value }) =>
+      routeLabels.includes(label) && !operator.startsWith('!') && value.split('|').some(isProbeRoute),
+  );
+  const selectsCallers = parsed?.matchers.some(
+    (matcher) => /^(?:source|src|client)/.test(matcher.label) && hasVersionPlaceholder(matcher),
+  );
+  if (selectsProbes || selectsCallers || OTHER_WORK_METRIC.test(name)) return false;
+  return REQUEST_METRIC.test(parsed?.metric ?? '') || routeLabels.length > 0 || findStatusLabel(series) !== null;
+};
+
+const buildCounterMetric = (
+  metric: MeasuredSpec,
+  { formula, requests, failures }: RecognisedQuery,
+  series: readonly SeriesLabels[],
+  context: QueryContext,
+): EvidenceSpec => {
+  const { name, onNoData, dryRun, replicaLabels, valueUnit } = metric;
+  const signals = {
+    ...EMPTY_SIGNALS,
+    podLabel: isSidecarMetric(requests) ? null : findStablePodLabel(series, context),
+    disabledChecks: SIGNALS.filter(
+      (signal) => !QUERY_SIGNALS.includes(signal) || metric.disabledChecks?.includes(signal),
+    ),
+  };
+  const common = {
+    ...{ name, onNoData, dryRun, replicaLabels, ceiling: null, floor: null, slo: null },
+    ...(countsIncomingRequests(requests, series, context.target) && { signals }),
+    gate: { ...pickQueryGate(metric), formula },
+  };
+  if (failures !== undefined) return { ...common, kind: 'counted', requests, failures };
+  let unit = /^[^{]*_seconds_/.test(requests) ? 's' : null;
+  if (/^[^{]*_(?:milliseconds|ms)_/.test(requests) || (valueUnit === 'milliseconds' && formula.factor === 1))
+    unit ??= 'ms';
+  const form = formula.statistic === 'mean' && ({ form: 'summary' } as const);
+  return { ...common, kind: 'latency', histogram: requests, bound: formula.bound ?? null, unit, ...form };
+};
+
+const pickQueryGate = (metric: MeasuredSpec): QueryGate =>
+  Object.fromEntries(Object.entries(metric).filter(([key]) => key in queryGateSchema.shape)) as QueryGate;
+
+const isMeantAsMilliseconds = ({ max, valueUnit, unit, thresholdsWithUnits }: QueryGate): boolean =>
+  valueUnit === 'seconds' &&
+  unit === null &&
+  thresholdsWithUnits?.max === undefined &&
+  (max ?? 0) >= IMPLAUSIBLE_LATENCY_SECONDS;
+
+/** True if no version could ever be beyond `min` or `max`. */
+const areFixedThresholdsUnreachable = (
+  gate: QueryGate,
+  formula: QueryFormula | undefined,
+  isAboveLastBucket: boolean,
+): boolean => {
+  const { min, max } = gate;
+  if (min === null && max === null) return true;
+  if (formula?.statistic === 'failure-ratio' || formula?.statistic === 'slow-ratio')
+    return [0, 1]
+      .map((ratio) => scaleStatistic(formula, ratio))
+      .every((value) => value >= (min ?? value) && value <= (max ?? value));
+  return (min ?? 0) <= 0 && (isAboveLastBucket || (formula?.statistic === 'mean' && isMeantAsMilliseconds(gate)));
+};
+
+const withFlaw = (metric: MeasuredSpec, kind: NonNullable<QueryGate['flaw']>['kind'], query: string): MeasuredSpec => {
+  const hasWrongUnit = isMeantAsMilliseconds(metric);
+  const lines = ['query: |', ...query.split('\n').map((line) => `  ${line}`)];
+  if (hasWrongUnit) lines.push(`max: ${metric.max}ms`);
+  return { ...metric, flaw: { kind, correction: hasWrongUnit || query !== metric.query ? lines.join('\n') : null } };
+};
+
+/** Returns a query's counters with stable's series, or null if its value cannot be computed from them. */
+const findCounters = async (query: string | null, { listSeries, canHoldWeight }: QueryContext) => {
+  const recognised = query === null || !canHoldWeight ? null : recogniseQuery(query);
+  if (recognised === null) return null;
+  const series = await listSeries(recognised.requests);
+  // VictoriaMetrics's own histograms have `vmrange` instead of `le`.
+  const isUsable = series.some((labels) => recognised.formula.statistic !== 'quantile' || labels.has('le'));
+  return isUsable ? { recognised, series } : null;
+};
+
+const planPerVersionQuery = async (
+  metric: MeasuredSpec,
+  cannotFail: boolean,
+  context: QueryContext,
+): Promise<MetricSpec> => {
+  const gate = cannotFail ? withFlaw(metric, 'cannot-fail', metric.query) : metric;
+  const selectsPods = findPlaceholders(metric.query).some(({ name }) => name === 'pods');
+  const counters = await findCounters(selectsPods ? allowCanaryLabels(metric.query, context) : metric.query, context);
+  if (counters === null || context.hasGeneratedLoad) return gate;
+  const counterMetric = buildCounterMetric(gate, counters.recognised, counters.series, context);
+  return counterMetric.signals !== undefined || cannotFail ? counterMetric : gate;
+};
+
+/** Unless the pod names decide it, only the canary's first series show whether such a query reads them. */
+const planSharedQuery = async (
+  metric: MeasuredSpec,
+  cannotFail: boolean,
+  context: QueryContext,
+): Promise<MetricSpec> => {
+  const series = await listQuerySeries(metric.query, context);
+  const correctedQuery = metric.dryRun ? null : selectByVersion(metric.query, series, context);
+  const counters = context.hasGeneratedLoad ? null : await findCounters(correctedQuery, context);
+  const readsOnlyStable = !metric.dryRun && context.canHoldWeight && excludesCanaryPods(metric.query, series, context);
+  const flawed = withFlaw(
+    metric,
+    cannotFail && !readsOnlyStable ? 'cannot-fail' : 'reads-only-stable',
+    correctedQuery ?? metric.query,
+  );
+  const replacement = counters && buildCounterMetric(flawed, counters.recognised, counters.series, context);
+  if (replacement !== null && (readsOnlyStable || (cannotFail && replacement.signals?.podLabel != null)))
+    return replacement;
+  const scopeQuery = buildScopeQuery(metric.query, series, context, counters?.recognised.requests);
+  return {
+    ...(readsOnlyStable || cannotFail ? flawed : metric),
+    isSameForBothVersions: true,
+    ...(scopeQuery !== '' && { scopeQuery }),
+    ...(replacement !== null && { replacement }),
+  };
+};
+
+/** Returns a metric as the rollout measures it. Each gate is judged alone, because no other one covers its subject. */
+export const planQueryMetric = async (
+  metric: MetricSpec,
+  isAboveLastBucket: boolean,
+  context: QueryContext,
+): Promise<MetricSpec> => {
+  if (metric.kind !== 'measured') return metric;
+  const isShared = isSameForBothVersions(metric, context.target);
+  if (!isPromqlQuery(metric)) return isShared ? { ...metric, isSameForBothVersions: true } : metric;
+  const cannotFail =
+    !metric.dryRun &&
+    (isShared || !hasRelativeThreshold(metric)) &&
+    areFixedThresholdsUnreachable(metric, recogniseQuery(metric.query)?.formula, isAboveLastBucket);
+  return isShared ? planSharedQuery(metric, cannotFail, context) : planPerVersionQuery(metric, cannotFail, context);
+};
