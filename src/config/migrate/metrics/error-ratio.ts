@@ -1,8 +1,6 @@
 // Recognises a PromQL query that is an error or success ratio of one counter.
-import { parseFiniteNumber } from '../read/field.ts';
-import type { ConfigValues } from '../row.ts';
-import { parseRootExpression } from './query-shape.ts';
-import { formatPercentSetting, type ThresholdRange } from './threshold-metric.ts';
+
+import { parseRootExpression } from '../../conversion/query-shape.ts';
 import {
   formatSourceLabelMatcher,
   getSyntaxNodeText,
@@ -10,7 +8,10 @@ import {
   parseLabelMatcherNode,
   type QuerySyntaxNode,
   type SourceLabelMatcher,
-} from './version-selectors.ts';
+} from '../../conversion/version-selectors.ts';
+import { parseFiniteNumber } from '../read/field.ts';
+import type { ConfigValues } from '../row.ts';
+import { formatPercentSetting, type ThresholdRange } from './threshold-metric.ts';
 
 interface Counter {
   readonly metric: string;

@@ -1,4 +1,11 @@
 import { problem } from '../../../base/util/units.ts';
+import {
+  CANARY_HASH_PLACEHOLDER,
+  type CanaryIdentifiers,
+  NO_VERSION_LABEL_REASON,
+  READS_STABLE_REASON,
+  STABLE_HASH_PLACEHOLDER,
+} from '../../conversion/version-selectors.ts';
 import { hasPerVersionPlaceholder } from '../../metrics/syntax.ts';
 import { isDnsSubdomain } from '../../text/names.ts';
 import { formatBacktickList } from '../../text/words.ts';
@@ -13,13 +20,6 @@ import {
   type ThresholdMetric,
   validateConvertedMetric,
 } from './threshold-metric.ts';
-import {
-  CANARY_HASH_PLACEHOLDER,
-  type CanaryIdentifiers,
-  NO_VERSION_LABEL_REASON,
-  READS_STABLE_REASON,
-  STABLE_HASH_PLACEHOLDER,
-} from './version-selectors.ts';
 
 /** The metrics provider that a Flagger or Argo Rollouts metric queries. */
 export interface SourceProvider {

@@ -1,8 +1,8 @@
 // Infers from a PromQL query's syntax tree whether it returns a single series, returns a total, or depends on its
 // range.
 
-import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../../base/promql/tree.ts';
-import { getRootExpressionNode } from '../../metrics/syntax.ts';
+import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../base/promql/tree.ts';
+import { getRootExpressionNode } from '../metrics/syntax.ts';
 import {
   getSyntaxNodeText,
   listLabelMatcherNodes,
