@@ -45,7 +45,7 @@ const expectEndedOnImage = async (shop: Shop, image: string): Promise<void> => {
 
 const runSweep = (shop: Shop): Promise<ReleaseRun> => runCommandJob(shop, 'sweep', { deployment: '' });
 
-test.each(['8f64e29', 'bbafa646', 'db1b7385'])(
+test.each(['8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3'])(
   'resumes and promotes a rollout with a preset that version %s paused',
   (version) =>
     inRestoredSnapshot(version, 'preset-paused-at-20', async (shop) => {
@@ -60,7 +60,25 @@ test.each(['8f64e29', 'bbafa646', 'db1b7385'])(
     })(),
 );
 
-describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646', 'db1b7385'])(
+test(
+  'resumes and promotes a rollout with threshold queries that version 7fd7f4e3 paused',
+  inRestoredSnapshot('7fd7f4e3', 'queries-paused-at-20', async (shop) => {
+    const resumed = await runCommandJob(shop, 'resume');
+
+    expectStatus(resumed, 'promoted', 'completed', 0);
+    const metrics = [
+      { name: 'error rate', verdict: 'pass' },
+      { name: 'p99', verdict: 'pass' },
+    ];
+    expect(resumed.result.steps).toMatchObject([
+      { weight: 20, verdict: 'passed', metrics },
+      { weight: 60, verdict: 'passed', metrics },
+    ]);
+    await expectEndedOnImage(shop, GOOD_IMAGE);
+  }),
+);
+
+describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3'])(
   'a rollout that version %s left in progress',
   (version) => {
     const inSnapshot = (name: string, body: (shop: Shop) => Promise<void>) => inRestoredSnapshot(version, name, body);

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { readReleasedSnapshot, restoreReleasedSnapshot } from '../../../released/snapshot.ts';
 import { getImageTag } from '../../../sandbox/cluster/behaviour.ts';
-import { installApplication, type ReleaseMethod, type WholeApp } from '../../../sandbox/released-app.ts';
+import { installApplication, MAIL_KEY, type ReleaseMethod, type WholeApp } from '../../../sandbox/released-app.ts';
 import { buildShopObjects } from '../../../sandbox/shop.ts';
 import { GROUP_SERVICES } from '../../harness/group-shop.ts';
 import { expectStatus } from '../../harness/rollout-control.ts';
@@ -33,7 +33,10 @@ const readVersions = (shop: Shop): readonly string[] => [
   readSettingsVersion(shop),
 ];
 
-const VERSIONS = ['bbafa646', 'db1b7385'];
+/** These versions saved `previous` annotations for a rollback. Version 1.1.0 (7fd7f4e3) saves a rollback record. */
+const VERSIONS_WITHOUT_RECORD = ['bbafa646', 'db1b7385'];
+const VERSIONS = [...VERSIONS_WITHOUT_RECORD, '7fd7f4e3'];
+const VERSIONS_SINCE_1_0 = ['db1b7385', '7fd7f4e3'];
 const ROLLBACK = { command: 'rollback', image: '' };
 
 test.each(VERSIONS)('resumes, promotes and rolls back an `apply` release that version %s paused', async (version) => {
@@ -55,7 +58,7 @@ test.each(VERSIONS)('resumes, promotes and rolls back an `apply` release that ve
   }).finally(app.close);
 });
 
-test.each(VERSIONS)('rolls back a `followers` release of version %s from its `previous` annotations', (version) =>
+test.each(VERSIONS)('rolls back a `followers` release of version %s', (version) =>
   inRestoredShop(version, 'followers-promoted', async (shop) => {
     expect(shop.object('Deployment', 'checkout').metadata.annotations).toHaveProperty([
       'canary-rollout.github.io/last-release',
@@ -66,7 +69,7 @@ test.each(VERSIONS)('rolls back a `followers` release of version %s from its `pr
   }),
 );
 
-test.each(VERSIONS)(
+test.each(VERSIONS_WITHOUT_RECORD)(
   'rolls back an `apply` release of version %s, and fails for the Secret that it did not record',
   (version) =>
     inRestoredShop(version, 'apply-promoted', async (shop) => {
@@ -80,13 +83,21 @@ test.each(VERSIONS)(
     }),
 );
 
-test('resumes a rollback that version db1b7385 paused', () =>
-  inRestoredShop('db1b7385', 'apply-rollback-paused-at-20', async (shop) => {
+test('rolls back an `apply` release of version 7fd7f4e3 from its rollback record, including the Secret', () =>
+  inRestoredShop('7fd7f4e3', 'apply-promoted', async (shop) => {
+    expectStatus(await shop.release(ROLLBACK), 'promoted', 'completed', 0);
+    expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
+    expect(shop.cluster.get('v1', 'Secret', 'shop', 'mail')?.['data']).toEqual({ KEY: btoa(`${MAIL_KEY}1.4.1`) });
+  }));
+
+test.each(VERSIONS_SINCE_1_0)('resumes a rollback that version %s paused', (version) =>
+  inRestoredShop(version, 'apply-rollback-paused-at-20', async (shop) => {
     await shop.ready('shop', 'checkout-canary');
 
     expectStatus(await shop.release({ command: 'resume', image: '' }), 'promoted', 'completed', 0);
     expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
-  }));
+  }),
+);
 
 const GROUP = { deployment: 'web, api, admin', route: '', image: '' };
 const readGroupVersions = (shop: Shop): readonly string[] => [
@@ -94,27 +105,31 @@ const readGroupVersions = (shop: Shop): readonly string[] => [
   (shop.object('ConfigMap', 'settings')['data'] as { MODE: string }).MODE,
 ];
 
-test('rolls back several services that version db1b7385 released, and adds to its history', () =>
-  inRestoredShop('db1b7385', 'group-promoted', async (shop) => {
-    const readHistory = () => Object.values(shop.object('ConfigMap', 'canary-history-web')['data'] as object).join();
-    const [earlierId] = readHistory().match(/(?<="rolloutId":")\w+|(?<="id":")\w+/) ?? [];
+test.each(VERSIONS_SINCE_1_0)(
+  'rolls back several services that version %s released, and adds to its history',
+  (version) =>
+    inRestoredShop(version, 'group-promoted', async (shop) => {
+      const readHistory = () => Object.values(shop.object('ConfigMap', 'canary-history-web')['data'] as object).join();
+      const [earlierId] = readHistory().match(/(?<="rolloutId":")\w+|(?<="id":")\w+/) ?? [];
 
-    const rollback = await shop.release({ ...ROLLBACK, ...GROUP });
+      const rollback = await shop.release({ ...ROLLBACK, ...GROUP });
 
-    expectStatus(rollback, 'promoted', 'completed', 0);
-    expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
-    expect(readHistory()).toContain(earlierId);
-    expect(readHistory()).toContain(rollback.result.rollout?.id);
-  }));
+      expectStatus(rollback, 'promoted', 'completed', 0);
+      expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
+      expect(readHistory()).toContain(earlierId);
+      expect(readHistory()).toContain(rollback.result.rollout?.id);
+    }),
+);
 
-test('aborts a rollout of several services that version db1b7385 paused', () =>
-  inRestoredShop('db1b7385', 'group-paused-at-20', async (shop) => {
+test.each(VERSIONS_SINCE_1_0)('aborts a rollout of several services that version %s paused', (version) =>
+  inRestoredShop(version, 'group-paused-at-20', async (shop) => {
     await shop.ready('shop', 'web-canary');
 
     expectStatus(await shop.release({ ...GROUP, command: 'abort' }), 'aborted', 'aborted-by-user', 1);
     expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
     expectWholeReleaseCleanedUp(shop, []);
-  }));
+  }),
+);
 
 test('does not route to a Service that version db1b7385 pruned, and fails', () =>
   inRestoredShop('db1b7385', 'pruned-service', async (shop) => {
@@ -125,4 +140,13 @@ test('does not route to a Service that version db1b7385 pruned, and fails', () =
     expect(getImageTag(getFirstContainerImage(shop.object('Deployment', 'web')))).toBe('1');
     expect(JSON.stringify(shop.object('HTTPRoute', 'search').spec)).toContain('finder');
     expect(shop.object('Deployment', 'finder').metadata.deletionTimestamp).toBeUndefined();
+  }));
+
+test('recreates a Service that version 7fd7f4e3 pruned from its rollback record, and routes to it', () =>
+  inRestoredShop('7fd7f4e3', 'pruned-service', async (shop) => {
+    expectStatus(await shop.release({ ...ROLLBACK, deployment: 'web', route: '' }), 'promoted', 'completed', 0);
+    for (const name of ['web', 'search'])
+      expect(getImageTag(getFirstContainerImage(shop.object('Deployment', name)))).toBe('1');
+    expect(shop.object('Service', 'search').metadata.labels).toEqual({ part: 'shop' });
+    expect(shop.object('HTTPRoute', 'search').spec).toMatchObject({ rules: [{ backendRefs: [{ name: 'search' }] }] });
   }));
