@@ -76,7 +76,7 @@ const convertFailureLimit = (argoMetric: ArgoMetric): { readonly config: ConfigV
     };
   return {
     config: limit > 0 ? { 'failure-limit': limit } : {},
-    note: 'Converted to `failure-limit` for a `query`, which resets at each step. Error rate and latency metrics do not need it.',
+    note: 'Converted to `failure-limit` for a `query`, which resets at each step. A step does not pass while its latest measurement fails. Error rate and latency metrics do not need it.',
   };
 };
 
