@@ -22,6 +22,7 @@ import { LOAD_CASES } from './load.ts';
 import { LOGS_CASES } from './logs.ts';
 import { PODINFO_CASE } from './podinfo.ts';
 import { POD_CASES } from './pods.ts';
+import { QUERY_CASES } from './queries.ts';
 import { runRollbackReportCase } from './report.ts';
 import type { CaseNamespace, RealNodeSetup } from './scene.ts';
 import { SELECTOR_CASES } from './selector.ts';
@@ -175,6 +176,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   },
   HELM_EXAMPLE_CASE,
   GROUP_CASE,
+  ...QUERY_CASES,
   ...SHAPE_CASES,
   ...HANDOVER_CASES,
   ...CLI_CASES,

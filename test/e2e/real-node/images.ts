@@ -59,7 +59,7 @@ const IMAGES = {
   fastapi: {
     layers: ['fastapi'],
     command: ['python3', '-m', 'uvicorn', 'main:app', '--host', '0.0.0.0', '--port', '8080'],
-    tags: ['v1', 'v2', 'hang', 'fail-pay', 'job-errors'],
+    tags: ['v1', 'v2', 'hang', 'fail50', 'slow', 'fail-pay', 'job-errors'],
   },
   django: {
     layers: ['django'],

@@ -17,6 +17,7 @@ import {
 import { type RealNodeCase, selectCasesByName } from './cases.ts';
 import { installPlatform, removePlatform } from './cluster.ts';
 import { PLATFORM_IMAGES, pushImages } from './images.ts';
+import { formatQueryComparison, QUERY_CASES } from './queries.ts';
 import {
   createCaseNamespace,
   getCaseNamespaceName,
@@ -69,12 +70,13 @@ const buildAuditedWorld = (github: E2eGitHubMock): AuditedWorld => ({
   skipped: { 'version and weight': 'no objects are recorded', leftovers: 'no objects are recorded' },
 });
 
-/** Runs one case, and returns its rows for the results table. */
+/** Runs one case, and returns its rows for the results table. Its last release is added to `releasesByCase`. */
 const runCaseAndBuildRows = async (
   environment: RealNodeEnvironment,
   recorder: ResultRecorder,
   testCase: RealNodeCase,
   world: AuditedWorld,
+  releasesByCase: Map<string, ObservedRelease>,
 ): Promise<readonly (readonly string[])[]> => {
   const [assertions, folder, namespace] = [
     recorder.of(testCase.name),
@@ -85,9 +87,10 @@ const runCaseAndBuildRows = async (
   const rows: (readonly string[])[] = [];
   fs.mkdirSync(folder, { recursive: true });
   try {
-    const scene = await createCaseNamespace({ ...environment, folder }, namespace, testCase, assertions, (release) =>
-      rows.push(buildReleaseCells(release)),
-    );
+    const scene = await createCaseNamespace({ ...environment, folder }, namespace, testCase, assertions, (release) => {
+      rows.push(buildReleaseCells(release));
+      releasesByCase.set(testCase.name, release);
+    });
     const audit = createSuiteAudit(world, assertions);
     await audit.record(() => testCase.play(scene));
     await audit.check();
@@ -120,17 +123,25 @@ const runSelectedCases = async ([registry = '', folder = '', ...names]: readonly
   await installPlatform(images);
   const github = await startE2eGitHubMock();
   const recorder = createResultRecorder(console.log);
-  const semaphore = createSemaphore(MAX_PARALLEL_CASES);
+  // The query cases are compared with their twins, so none of them should wait for a quieter machine.
+  const isComparison = cases.every((testCase) => QUERY_CASES.includes(testCase));
+  const semaphore = createSemaphore(isComparison ? QUERY_CASES.length : MAX_PARALLEL_CASES);
+  const releasesByCase = new Map<string, ObservedRelease>();
   const environment = { images, github: github.url, folder };
   const runCaseWhenFree = async (testCase: RealNodeCase): Promise<readonly (readonly string[])[]> => {
     const releaseSlot = await semaphore.enter();
-    return runCaseAndBuildRows(environment, recorder, testCase, buildAuditedWorld(github)).finally(releaseSlot);
+    return runCaseAndBuildRows(environment, recorder, testCase, buildAuditedWorld(github), releasesByCase).finally(
+      releaseSlot,
+    );
   };
   const rows = await Promise.all(cases.filter(({ runsAlone }) => runsAlone !== true).map(runCaseWhenFree));
   for (const testCase of cases.filter(({ runsAlone }) => runsAlone)) rows.push(await runCaseWhenFree(testCase));
   github.stop();
   await removePlatform(images);
-  console.log(`\n${formatAlignedTable([HEADER, ...rows.flat()])}\n\nlogs: ${folder}`);
+  console.log(`\n${formatAlignedTable([HEADER, ...rows.flat()])}\n`);
+  const comparison = formatQueryComparison(releasesByCase);
+  if (comparison !== null) console.log(`${comparison}\n`);
+  console.log(`logs: ${folder}`);
   console.log(
     `${recorder.passed()} passed, ${recorder.failed()} failed in ${((Date.now() - startedAt) / 1000).toFixed(0)} s`,
   );

@@ -1,11 +1,13 @@
 """FastAPI, uvicorn and the instrumentator with their defaults. The image sets VERSION and FAULT."""
 import asyncio
+import itertools
 import os
 
 from fastapi import FastAPI, Response
 from prometheus_fastapi_instrumentator import Instrumentator
 
 FAULT: str = os.environ.get("FAULT", "")
+request_numbers: "itertools.count[int]" = itertools.count()
 app: FastAPI = FastAPI()
 Instrumentator().instrument(app).expose(app)
 
@@ -14,7 +16,10 @@ async def answer(response: Response) -> dict[str, bool]:
     response.headers["x-version"] = os.environ["VERSION"]
     if FAULT == "hang":
         await asyncio.Event().wait()
-    await asyncio.sleep(0.02)
+    if FAULT == "fail50" and next(request_numbers) % 2 == 1:
+        response.status_code = 500
+        return {"ok": False}
+    await asyncio.sleep(0.8 if FAULT == "slow" else 0.02)
     return {"ok": True}
 
 

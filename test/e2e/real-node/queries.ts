@@ -1,0 +1,116 @@
+// Releases with the README's two queries. Each case has a twin with `preset: auto`, on the same app and traffic.
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { getValueAtPath } from '../harness/json.ts';
+import { formatAlignedTable } from '../harness/table.ts';
+import {
+  expectAllServedByVersion,
+  expectEstimatedHarm,
+  expectNoFailedSamples,
+  expectReleaseOutcome,
+  formatReleaseOutcome,
+  getReportedHarm,
+  selectFailedSamples,
+} from './assertions.ts';
+import type { RealNodeCase } from './cases.ts';
+import type { CaseNamespace, ObservedRelease } from './scene.ts';
+
+/** The README's limit on p99. */
+const MAX_DURATION_MS = 500;
+
+/** Reads `metrics` from the README's example with queries, which may be a whole step or only that input. */
+const readReadmeQueries = (): string => {
+  const readme = fs.readFileSync(join(import.meta.dirname, '../../../README.md'), 'utf8');
+  const example = readme.match(/(?<=^```yaml\n).*?(?=^```)/gms)?.find((block) => block.includes('query:'));
+  const document: unknown = parse(example ?? '');
+  const metrics = getValueAtPath(document, 0, 'with', 'metrics') ?? getValueAtPath(document, 'metrics');
+  if (typeof metrics !== 'string') throw new Error('README.md has no example with `query:` in `metrics: |`');
+  if (!/\bstatus=~/.test(metrics)) throw new Error("The README's error rate must select by `status`, as the app does");
+  return metrics;
+};
+
+const expectReportedCount = (
+  { claim }: CaseNamespace,
+  release: ObservedRelease,
+  field: 'canaryFailures' | 'canaryRequests',
+  observed: number,
+): void => {
+  const reported = getReportedHarm(release, field);
+  claim(`${field} equals the clients' count`, reported === observed, `report: ${reported}, clients: ${observed}`);
+};
+
+const expectPromoted = (scene: CaseNamespace, release: ObservedRelease): void => {
+  expectReleaseOutcome(scene, release, 'promoted, completed');
+  expectNoFailedSamples(scene, release);
+  expectReportedCount(scene, release, 'canaryFailures', selectFailedSamples(release.samples).length);
+};
+
+const expectStoppedWithExactImpact = (scene: CaseNamespace, release: ObservedRelease): void => {
+  const { samples, label } = release;
+  expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
+  expectReportedCount(scene, release, 'canaryFailures', selectFailedSamples(samples).length);
+  expectReportedCount(scene, release, 'canaryRequests', samples.filter(({ version }) => version === label).length);
+};
+
+/** Traefik counts a request that hangs. The pods do not, so a report from their counters can only estimate. */
+const expectHangStopped = (scene: CaseNamespace, release: ObservedRelease): void => {
+  const outcome = formatReleaseOutcome(release);
+  scene.claim('a metric rolls the hang back', /^rolled-back, metric-(?:failed|no-data)$/.test(outcome), outcome);
+  if (getReportedHarm(release, 'canaryUnanswered') !== null) expectEstimatedHarm(scene, release);
+  else expectReportedCount(scene, release, 'canaryFailures', selectFailedSamples(release.samples).length);
+};
+
+const VERSIONS = [
+  { name: 'good', tag: 'v2', title: 'a good release', expectResult: expectPromoted },
+  { name: 'failing', tag: 'fail50', title: 'every second request fails', expectResult: expectStoppedWithExactImpact },
+  { name: 'slow', tag: 'slow', title: 'every request takes 800 ms', expectResult: expectStoppedWithExactImpact },
+  { name: 'hanging', tag: 'hang', title: 'the canary hangs', expectResult: expectHangStopped },
+];
+
+const ANALYSES = [
+  { name: 'queries', title: "the README's queries", readMetrics: readReadmeQueries },
+  { name: 'preset', title: '`preset: auto`', readMetrics: () => '- preset: auto' },
+];
+
+export const QUERY_CASES: readonly RealNodeCase[] = VERSIONS.flatMap(({ name, tag, title, expectResult }) =>
+  ANALYSES.map(
+    (analysis): RealNodeCase => ({
+      name: `${analysis.name}-${name}`,
+      title: `${title}; analysed with ${analysis.title}`,
+      app: 'fastapi',
+      play: async (scene) => {
+        const release = await scene.release(tag, { metrics: analysis.readMetrics(), scrape: 'off' });
+        expectResult(scene, release);
+        const { endedAt } = release.run;
+        const stableTag = name === 'good' ? tag : 'v1';
+        const laterSamples = await scene.samples(endedAt, endedAt + 2_000);
+        expectAllServedByVersion(scene, `${stableTag} serves every request afterwards`, laterSamples, stableTag);
+      },
+    }),
+  ),
+);
+
+/** A slow response of the old version is not counted, because a busy machine causes it. */
+const countHarmedRequests = ({ samples, label }: ObservedRelease): number =>
+  samples.filter(
+    ({ result, version, durationMs = 0 }) => result !== '200' || (version === label && durationMs > MAX_DURATION_MS),
+  ).length;
+
+const getDurationSeconds = ({ run }: ObservedRelease): number => Math.round((run.endedAt - run.startedAt) / 1000);
+
+/** Compares each case with its twin. Returns null if no pair ran. */
+export const formatQueryComparison = (releasesByCase: ReadonlyMap<string, ObservedRelease>): string | null => {
+  const rows = [['version', 'harmed: queries', 'preset', 'ratio', 'seconds: queries', 'preset', 'ratio']];
+  for (const { name } of VERSIONS) {
+    const [queries, preset] = ANALYSES.map((analysis) => releasesByCase.get(`${analysis.name}-${name}`));
+    if (queries === undefined || preset === undefined) continue;
+    const row = [name];
+    for (const measure of [countHarmedRequests, getDurationSeconds]) {
+      const [value, reference] = [measure(queries), measure(preset)];
+      row.push(String(value), String(reference), reference === 0 ? '' : (value / reference).toFixed(2));
+    }
+    rows.push(row);
+  }
+  return rows.length === 1 ? null : formatAlignedTable(rows);
+};
