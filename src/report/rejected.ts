@@ -43,7 +43,12 @@ const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (st
   });
   const overflowNote =
     issues.length > MAX_CONFIG_ERRORS_SHOWN ? `and ${issues.length - MAX_CONFIG_ERRORS_SHOWN} more` : null;
-  return [markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), overflowNote];
+  const snippets = issues.slice(0, MAX_CONFIG_ERRORS_SHOWN).map(({ advice }) => advice && renderAdviceSnippet(advice));
+  return [
+    markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }),
+    overflowNote,
+    ...snippets,
+  ];
 };
 
 /** A preset's metrics are one entry in the user's `metrics`. */

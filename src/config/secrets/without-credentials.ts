@@ -34,6 +34,7 @@ const redactFinding = (finding: Finding, redact: (text: string) => string): Find
   ...finding,
   where: redact(finding.where),
   message: redact(finding.message),
+  advice: finding.advice && redact(finding.advice),
   ...(finding.position && {
     position: { ...finding.position, file: redact(finding.position.file), path: redact(finding.position.path) },
   }),

@@ -82,7 +82,13 @@ const reportOutcome = async (
 
 /** Prints the full report for plans and rejections, which have no progress log. */
 const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { clusterLabel }: ReportingContext): void => {
-  if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasConfigPosition))) return;
+  if (outcome.kind !== 'planned' && outcome.kind !== 'rejected') return;
+  if (outcome.kind === 'rejected' && outcome.findings.every(hasConfigPosition)) {
+    // The annotations show configuration errors, but not the YAML to paste.
+    for (const { where, advice } of outcome.findings)
+      if (advice !== null) log.block(`Corrected YAML for ${where}`, advice);
+    return;
+  }
   log.block(
     outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
     markdownToPlainText(
