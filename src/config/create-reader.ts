@@ -8,6 +8,7 @@ import {
   downgradeToWarning,
 } from '../base/findings/position.ts';
 import type { FindConversions } from '../base/kube/manifests/read.ts';
+import { findFlaggerPaste, hasFlaggerSyntax } from './conversion/flagger-paste.ts';
 import { type ConfigFile, parseConfigFile } from './file.ts';
 import { isKeyOverridden } from './fleet/environments.ts';
 import { STRINGIFIED_ARRAY_OR_OBJECT } from './hints/image.ts';
@@ -74,6 +75,7 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
     inputs.set(name, parseWorkflowInput(name, text.inputs[name] ?? '', issues));
 
   const values = mergeInputsOverFile(inputs, file?.tree ?? null);
+  if (removeFlaggerMetrics(values, issues)) inputs.set('metrics', null);
   const typeErrorPaths = reportTypeErrors(values, issues);
 
   return {
@@ -109,6 +111,9 @@ const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding
   if (!YAML_INPUTS.includes(name)) return parseInputText(name, text);
 
   const parsedYaml = parseYaml(name, text, name);
+  // Several documents are invalid YAML here. If they are Flagger's, they get the error for a Flagger metric instead.
+  if (name === 'metrics' && parsedYaml.tree === null && hasFlaggerSyntax(createInputTree(name, text)))
+    return createInputTree(name, text);
   issues.push(...parsedYaml.issues);
   if (parsedYaml.tree !== null) return normaliseYamlListInput(name, parsedYaml.tree);
   if (parsedYaml.issues.length > 0) return null;
@@ -116,6 +121,25 @@ const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding
   // YAML that has only comments is read as null, so that the input's schema rejects it.
   const blankTree = createInputTree(name, '');
   return normaliseYamlListInput(name, { ...blankTree, value: null, place: { ...blankTree.place, path: name } });
+};
+
+/**
+ * Reports the metrics in Flagger's syntax as one error, and removes them from `values` so that they cause no others.
+ * Returns true if there were any.
+ */
+const removeFlaggerMetrics = (values: Map<string, InputValue>, issues: ConfigFinding[]): boolean => {
+  const getText = (name: InputName): string => {
+    const tree = values.get(name)?.tree;
+    return tree?.kind === 'scalar' ? tree.text.trim() : '';
+  };
+  const metrics = values.get('metrics');
+  if (metrics === undefined) return false;
+  const paste = findFlaggerPaste(metrics.tree, getText('deployment'));
+  if (paste === null) return false;
+  if (getText('skip-analysis') !== 'true') issues.push(paste.issue);
+  if (paste.otherMetrics === null) values.delete('metrics');
+  else values.set('metrics', { ...metrics, tree: paste.otherMetrics });
+  return true;
 };
 
 /**
@@ -151,7 +175,7 @@ const isSamePosition = (a: ConfigFinding, b: ConfigFinding): boolean =>
 const mergeInputsOverFile = (
   inputs: ReadonlyMap<string, Tree | null>,
   file: MapTree | null,
-): ReadonlyMap<string, InputValue> => {
+): Map<string, InputValue> => {
   const values = new Map<string, InputValue>();
   for (const entry of file?.entries ?? []) {
     const isOverridden = isKeyOverridden(entry.key, [...inputs.keys()]);

@@ -162,7 +162,7 @@ const selectsOnlyCanary = ({ label, operator, value }: SourceLabelMatcher, names
 };
 
 /** Puts a query on one line and removes its comments. String literals are unchanged. */
-const compactQueryWhitespace = (query: string): string =>
+export const compactQueryWhitespace = (query: string): string =>
   query
     .replace(
       /("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`)|(?:\s|#.*)+/g,

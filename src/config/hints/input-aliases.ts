@@ -15,6 +15,7 @@ const ADVICE_BY_ALIAS: readonly (readonly [names: RegExp, advice: string])[] = [
     'Remove it. The runner connects directly to the API server in `kubeconfig`, so a private cluster needs a runner inside its network',
   ],
   [/^action$/, 'Use `command` to choose the operation'],
+  [/^(?:canary)?analysis$/, 'Put its metrics in `metrics`. To convert a whole Flagger Canary, use `command: migrate`'],
   [/^(?:stepweights?|maxweight|canaryweight)$/, 'List the weight of each step, such as `weights: 10, 20, 50`'],
   [
     /^(?:(?:image)?tag|version|registry|repository|imagename)$/,
@@ -76,11 +77,9 @@ export const findInputAliasAdvice = (name: string): string | null => {
 const METRIC_KEY_ADVICE: Readonly<Record<string, string>> = {
   interval: 'Did you mean `every`?',
   threshold: 'Set the healthy range with `min` and `max`',
-  thresholdRange: 'Set `min` and `max` directly on the metric',
   successCondition: 'Set the healthy range with `min` and `max`',
   failureCondition: 'Set the healthy range with `min` and `max`',
   provider: "Set `query` on the metric, and the provider's URL in the `prometheus` input",
-  templateRef: "Copy the template's `query` into the metric",
   errors: 'Did you mean `failures`?',
   total: 'Did you mean `requests`?',
   count: 'Remove it. Metrics are measured throughout each step',

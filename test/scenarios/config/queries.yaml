@@ -103,7 +103,7 @@ condition-of-kubevela:
   rules: [invalid-metric]
   shows: [condition, min]
 fields-of-a-go-template:
-  scenario: Go template fields such as `{{ .Namespace }}` are rejected, and the errors suggest the matching placeholders
+  scenario: Go template fields such as `{{ .Namespace }}` are rejected, and one error shows the query with our placeholders
   source: https://github.com/nicholasjackson/consul-release-controller (plugins/prometheus/queries.go)
   with:
     prometheus: "{{store}}"
@@ -153,7 +153,7 @@ flagger-query:
             / sum(rate(http_requests_total{pod=~"{{ target }}-.*"}[{{ interval }}])) * 100
         max: 1
   rules: [invalid-metric]
-  shows: ["`{{window}}`", "`{{deployment}}`"]
+  shows: ['http_requests_total{pod=~"{{pods}}"}[{{window}}]', "max: 1%"]
 hash-of-argo:
   scenario: a selector on the Argo Rollouts pod template hash is rejected, and the error suggests `{{pods}}`
   source: AnalysisTemplates with the argument canary-hash
@@ -196,7 +196,7 @@ metric-of-argo:
   rules: [invalid-metric]
   shows: ["`every`", "`min`", "`failure-limit`"]
 metric-of-flagger:
-  scenario: a metric in Flagger's syntax is rejected, and the errors suggest `every` and `min`
+  scenario: a metric in Flagger's syntax is rejected, and one error shows it with `min`
   source: https://github.com/fluxcd/flagger/issues/839
   with:
     prometheus: "{{store}}"
@@ -210,7 +210,7 @@ metric-of-flagger:
           sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.*"}[{{window}}]))
             / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) * 100
   rules: [invalid-metric]
-  shows: ["`every`", "`min`"]
+  shows: ["min: 99%", "`command: migrate`"]
 offset-by-the-interval-of-a-panel:
   scenario: a query with Grafana's `$__interval` as its offset is rejected, and the error says to remove the offset
   source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/3045
@@ -413,7 +413,7 @@ template-variable-left-in:
           / sum(rate(response_total{namespace="{{ namespace }}", deployment=~"{{ deployment }}", direction="{{ variables.direction }}"}[{{ window }}])) * 100
         min: 99
   rules: [invalid-metric]
-  shows: [variables.direction]
+  shows: [YOUR_DIRECTION]
 timeout-of-a-query:
   scenario: the Argo Rollouts provider key `timeout` on a metric is rejected as an unknown key
   source: https://github.com/argoproj/argo-rollouts/issues/2892
@@ -458,7 +458,7 @@ variables-of-a-dashboard:
   rules: [query-unexpanded-variable, query-same-for-both-versions]
   shows: ["{{namespace}}", "$workload"]
 variables-of-a-metric-template:
-  scenario: a metric with Flagger's template `variables` is rejected, in the query and as a key
+  scenario: a metric with Flagger's template `variables` is rejected, and the error marks the variable
   source: https://github.com/fluxcd/flagger/issues/1351
   with:
     prometheus: "{{store}}"
@@ -470,4 +470,4 @@ variables-of-a-metric-template:
           group: orders
         max: 100
   rules: [invalid-metric]
-  shows: [variables]
+  shows: [YOUR_GROUP]
