@@ -10,7 +10,6 @@ export { computeMeasuredShare } from './counting/measured-share.ts';
 export {
   createMetricState,
   createSequentialTestState,
-  describeUnusableSample,
   getVersionUnderTest,
   listAnalysedBounds,
   markMetricWithoutData,
