@@ -114,6 +114,8 @@ const measuredMetricSchema = commonMetricSchema.extend({
    * only `replacement` reads, and otherwise nothing.
    */
   scopeQuery: querySchema.exactOptional(),
+  /** True if such a query reads no other service's pods. `replacement` can then compute a service-wide value too. */
+  readsOnlyOwnPods: flagSchema,
   /** The metric that takes this one's place if the canary's first series show that the query leaves them out. */
   replacement: z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema]).exactOptional(),
 });

@@ -1,6 +1,6 @@
 // A `query` with its thresholds, whether the metrics provider evaluates it or the action computes it from counters.
 import { z } from 'zod';
-import { countSchema, type Infer, pollIntervalSchema, textSchema } from './schema.ts';
+import { countSchema, flagSchema, type Infer, pollIntervalSchema, textSchema } from './schema.ts';
 
 export const querySchema = z.string().max(64 * 1024);
 
@@ -52,7 +52,11 @@ const formulaSchema = z.object({
 /** How a recognised query's value follows from request counts. It is `offset + factor × statistic`. */
 export type QueryFormula = Infer<typeof formulaSchema>;
 
-export const recognisedGateSchema = queryGateSchema.extend({ formula: formulaSchema });
+export const recognisedGateSchema = queryGateSchema.extend({
+  formula: formulaSchema,
+  /** True if the query reads the pods of both versions, so that its value covers all of their requests. */
+  isServiceWide: flagSchema,
+});
 /** A gate whose value the action computes from the counters that its query reads. */
 export type RecognisedGate = Infer<typeof recognisedGateSchema>;
 

@@ -88,7 +88,8 @@ export const getQueryScope = (
   spec: MetricSpec | undefined,
   state: Pick<MetricState, 'readsCanary'> | undefined,
 ): QueryScope => {
-  if (spec?.kind !== 'measured' || !spec.isSameForBothVersions) return 'per-version';
+  if (spec?.kind !== 'measured') return spec?.gate?.isServiceWide ? 'service-wide' : 'per-version';
+  if (!spec.isSameForBothVersions) return 'per-version';
   if (spec.provider !== undefined || spec.metricEndpoint !== undefined) return 'unknown';
   return state?.readsCanary ? 'service-wide' : 'without-canary';
 };

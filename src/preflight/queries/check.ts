@@ -33,11 +33,14 @@ const adaptQueryFindings = (
       findings = findings.filter((finding) => finding.where !== where || !EVALUATION_RULES.includes(finding.rule));
     const lastBucket = findLastBucketFinding(findings, metric);
     const text = describeQueryFlaw(metric);
-    if (lastBucket !== undefined && isRecognised)
-      findings[findings.indexOf(lastBucket)] = { ...lastBucket, severity: 'warning' };
-    if (text === null) continue;
-    const rule = gate.flaw?.kind === 'cannot-fail' ? 'threshold-unreachable' : 'query-selects-by-app-name';
-    findings.push(createFinding(rule, { where, ...text, severity: 'warning' }));
+    if (lastBucket !== undefined && isRecognised) {
+      const message = [text?.message, lastBucket.message].join(' ').trim();
+      const advice = text !== null && gate.flaw?.correction ? text.advice : lastBucket.advice;
+      findings[findings.indexOf(lastBucket)] = { ...lastBucket, message, advice, severity: 'warning' };
+    } else if (text !== null && lastBucket === undefined) {
+      const rule = gate.flaw?.kind === 'cannot-fail' ? 'threshold-unreachable' : 'query-selects-by-app-name';
+      findings.push(createFinding(rule, { where, ...text, severity: 'warning' }));
+    }
   }
   return findings;
 };

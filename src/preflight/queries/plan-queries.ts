@@ -19,6 +19,7 @@ import { EMPTY_SIGNALS } from '../preset-metrics.ts';
 import { findStatusLabel } from '../preset-signals.ts';
 import {
   allowCanaryLabels,
+  areAllFromOwnPods,
   buildScopeQuery,
   excludesCanaryPods,
   findStablePodLabel,
@@ -177,12 +178,15 @@ const planSharedQuery = async (
   const replacement = counters && buildCounterMetric(flawed, counters.recognised, counters.series, context);
   if (replacement !== null && (readsOnlyStable || (cannotFail && replacement.signals?.podLabel != null)))
     return replacement;
+  const podLabel = replacement?.signals?.podLabel;
+  const readsOnlyOwnPods = podLabel != null && areAllFromOwnPods(series, podLabel, context);
   const scopeQuery = buildScopeQuery(metric.query, series, context, counters?.recognised.requests);
   return {
     ...(readsOnlyStable || cannotFail ? flawed : metric),
     isSameForBothVersions: true,
     ...(scopeQuery !== '' && { scopeQuery }),
     ...(replacement !== null && { replacement }),
+    ...(readsOnlyOwnPods && { readsOnlyOwnPods }),
   };
 };
 

@@ -153,3 +153,17 @@ export const buildScopeQuery = (
   if (replacementSelector !== undefined) parts.push(`0 * count(${replacementSelector})`);
   return parts.join(' or ');
 };
+
+/** True if the series are those of stable's pods, and at most of the pods of earlier releases besides. */
+export const areAllFromOwnPods = (
+  series: readonly SeriesLabels[],
+  podLabel: string,
+  { target, pods }: StableIdentity,
+): boolean => {
+  const names = new Set(series.map((labels) => labels.get(podLabel) ?? ''));
+  // For a very large selection, only one pod's series are known.
+  if (names.size < Math.min(2, pods.length)) return false;
+  return [...names].every((name) =>
+    [target.deployment, target.canaryDeployment].includes(name.replace(/-\w+-\w{5}$/, '')),
+  );
+};

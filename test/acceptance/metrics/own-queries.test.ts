@@ -157,5 +157,6 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
     expect(within.status, within.reason).toBe('promoted');
     expect(within.headline).not.toContain('my gate');
     expect(await release([metric], answering(500, 0.5))).toMatchObject({ reasonCode: 'metric-failed' });
+    expect(await release([metric], answering(STATUS_HANGS, 1))).toMatchObject({ status: 'rolled-back' });
   });
 });

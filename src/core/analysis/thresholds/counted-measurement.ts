@@ -53,7 +53,7 @@ const describeBreach = (gate: RecognisedGate, counts: ComparedCounts, subject: V
   const reference = computeQueryValue(gate.formula, counts.reference);
   if (value === null) return null;
   const result = checkThresholds(gate, value, reference, subject);
-  if (result.kind === 'failed') return `${subject} ${result.why}`;
+  if (result.kind === 'failed') return `${gate.isServiceWide ? "the service's" : subject} ${result.why}`;
   if (result.kind === 'fine' || reference !== 0 || value <= 0) return null;
   return `${subject} ${formatQueryValue(gate, value)} exceeds ${formatVersionName(getOtherVersion(subject))}'s ${formatQueryValue(gate, 0)}`;
 };
@@ -123,7 +123,7 @@ export const measureRecognisedQuery = (
   const { counterIntervalMs, noDataTimeoutMs } = rollout.plan.timings;
   const windowMs = getWindowMs(rollout, gate);
   const sumVersion = (version: VersionRole): RouteCounts =>
-    sumReadings(rollout, gate, metric.name, scraped[version].readings);
+    sumReadings(rollout, gate, metric.name, gate.isServiceWide ? newReadings : scraped[version].readings);
   const added = { canary: sumVersion('canary'), stable: sumVersion('stable') };
   let window = slideQueryWindow(
     addToQueryWindow(metric.queryWindow ?? EMPTY_QUERY_WINDOW, added, windowMs, now),
@@ -134,7 +134,7 @@ export const measureRecognisedQuery = (
 
   const compare = (counts: CountsPerVersion): ComparedCounts => ({
     subject: counts[subject],
-    reference: hasNonZeroWeight(rollout, other) ? counts[other] : {},
+    reference: gate.isServiceWide || hasNonZeroWeight(rollout, other) ? counts[other] : {},
   });
   const current = compare(sumCountsPerVersion(window.slots.map(({ counts }) => counts)));
   const unjudged = { ...current, subject: sumUnjudgedSlots(window.slots)[subject] };

@@ -19,7 +19,6 @@ import {
   excludeEarlierCanarySamples,
   getVersionUnderTest,
   type MetricUpdate,
-  markMetricWithoutData,
   meetsProratedMinimum,
   preferShortenedRangeSample,
   recordContainers,
@@ -48,7 +47,7 @@ import {
   withBaselineVerdict,
 } from '../../analysis/verdicts.ts';
 import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
-import { isAwaitingQueryScope, recordQueryScopes } from './query-scope.ts';
+import { isAwaitingQueryScope, recordQueryScopes, recordScopePoll } from './query-scope.ts';
 
 /** Records the samples of one query in the state of their metrics, and updates the verdicts. */
 export const recordMetricSamples = (
@@ -60,18 +59,13 @@ export const recordMetricSamples = (
 ): Rollout => {
   const rollout = recordQueryScopes(before, samples);
   const ownPodSamples = samples.map((sample) => withoutOtherVersionPods(sample, rollout.plan.target));
-  const results = rollout.analysis.metrics.map((metric): MetricUpdate => {
+  const results = rollout.analysis.metrics.map((metric, index): MetricUpdate => {
     const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
     // The samples of a query that has just been replaced are not those of its replacement.
     if (spec === undefined || !names.includes(metric.name) || !before.plan.metrics.includes(spec))
       return { metric, podsWithCounterDrop: [] };
-    if (isAwaitingQueryScope(rollout, spec, metric)) {
-      const waiting = { ...metric, nextQueryAt: now + MAX_QUERY_INTERVAL_MS };
-      return {
-        metric: markMetricWithoutData(rollout, waiting, 'no data from the canary', now),
-        podsWithCounterDrop: [],
-      };
-    }
+    if (isAwaitingQueryScope(before, spec, before.analysis.metrics[index] ?? metric))
+      return { metric: recordScopePoll(rollout, metric, now), podsWithCounterDrop: [] };
     const { metric: current, answers: getSample } = excludeEarlierCanarySamples(rollout, metric, spec, (version) =>
       ownPodSamples.find((sample) => sample.metric === metric.name && sample.version === version),
     );

@@ -11,6 +11,7 @@ import { isBaselineStep, usesStableBaseline } from '../../analysis/verdicts.ts';
 import { getBypassQueryStart, getBypassTrafficQueryDueTime, listBypassMetrics } from './bypass-traffic.ts';
 import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './drain-counters.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
+import { isAwaitingQueryScope } from './query-scope.ts';
 import {
   getMeasurementDueTime,
   getScrapeQueryTime,
@@ -31,6 +32,7 @@ const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState
       ? Math.min(state.nextQueryAt, rollout.stage.countedUntil)
       : state.nextQueryAt;
   if (shouldReadDrainCounters(rollout)) return Math.max(state.nextQueryAt, getDrainQueryDueTime(rollout));
+  if (isAwaitingQueryScope(rollout, spec, state)) return state.nextQueryAt;
   const { verifiedAt } = rollout.stage;
   if (verifiedAt === null || !hasStageFlag(rollout.stage, 'hasConstantWeight')) return Number.POSITIVE_INFINITY;
   return Math.max(state.nextQueryAt, getMeasurementDueTime(rollout, spec, state, verifiedAt));

@@ -1,26 +1,39 @@
 // Learns from the canary's first series whether a query that is the same for both versions reads them.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { describeQueryFlaw } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { type Sample, toScopeSampleName } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
-import { createMetricState, isLowTrafficStep, listAnalysedBounds } from '../../analysis/samples.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import {
+  createMetricState,
+  isLowTrafficStep,
+  listAnalysedBounds,
+  markMetricWithoutData,
+} from '../../analysis/samples.ts';
 
-/** Notes the queries that read the canary, and replaces each recognised one that leaves it out. */
+/** Notes the queries that read the canary, and replaces the recognised ones with their counters. */
 export const recordQueryScopes = (before: Rollout, samples: readonly Sample[]): Rollout => {
   let rollout = before;
   for (const [index, spec] of before.plan.metrics.entries()) {
     const sample = samples.find(({ metric }) => metric === toScopeSampleName(spec.name));
     if (spec.kind !== 'measured' || sample?.kind !== 'value') continue;
-    const { replacement } = spec;
-    if (sample.value > 0) rollout = updateMetric(rollout, spec.name, (metric) => ({ ...metric, readsCanary: true }));
-    else if (replacement !== undefined && hasStageFlag(rollout.stage, 'holdsStep'))
+    const readsCanary = sample.value > 0;
+    const replacement = readsCanary ? toServiceWideReplacement(spec) : spec.replacement;
+    if (replacement !== undefined && hasStageFlag(rollout.stage, 'holdsStep'))
       rollout = replaceMetric(rollout, index, replacement);
+    else if (readsCanary) rollout = updateMetric(rollout, spec.name, (metric) => ({ ...metric, readsCanary }));
   }
   return rollout;
+};
+
+const toServiceWideReplacement = ({ replacement, readsOnlyOwnPods }: MeasuredSpec): MetricSpec | undefined => {
+  if (replacement?.gate === undefined || !readsOnlyOwnPods) return undefined;
+  const { flaw: _, ...gate } = replacement.gate;
+  return { ...replacement, gate: { ...gate, isServiceWide: true } };
 };
 
 const updateMetric = (rollout: Rollout, name: string, change: (metric: MetricState) => MetricState): Rollout => {
@@ -44,6 +57,17 @@ const replaceMetric = (rollout: Rollout, index: number, spec: MetricSpec): Rollo
 export const isAwaitingQueryScope = (rollout: Rollout, spec: MetricSpec, metric: MetricState): boolean => {
   const { stage, step, plan, traffic } = rollout;
   if (spec.kind !== 'measured' || spec.replacement?.signals?.podLabel == null || metric.readsCanary) return false;
+  if (spec.onNoData === 'ignore') return false;
   if (!hasStageFlag(stage, 'holdsStep') || traffic.desired.canary === 0) return false;
   return step === plan.steps.length - 1 || !isLowTrafficStep(rollout, metric);
+};
+
+const SCOPE_QUERY_INTERVAL_MS: Ms = 2_000;
+
+/** Records a poll that only asked for the scope. The canary's series are not missing until it can have been scraped. */
+export const recordScopePoll = (rollout: Rollout, metric: MetricState, now: Ms): MetricState => {
+  const { stage, plan } = rollout;
+  const waiting = { ...metric, nextQueryAt: now + SCOPE_QUERY_INTERVAL_MS };
+  const isOverdue = !metric.readsCanary && now - (stage.verifiedAt ?? now) >= plan.timings.minWindowMs;
+  return isOverdue ? markMetricWithoutData(rollout, waiting, 'no data from the canary', now) : waiting;
 };

@@ -1,4 +1,4 @@
-scenario: "Flagger's `max: 500` on a quantile in seconds is rejected as unreachable, and the error suggests 0.5"
+scenario: "Flagger's `max: 500` on a quantile in seconds gets a warning with the corrected threshold"
 source: https://github.com/fluxcd/flagger/blob/main/docs/gitbook/usage/metrics.md
 base: [deployment, service, httproute]
 with:
@@ -10,6 +10,6 @@ with:
       max: 500
 rps: 10
 users: httproute/web
-ends: rejected metric-invalid
+ends: planned planned
 rules: [histogram-max-unreachable, threshold-unreachable]
-shows: ["max: 0.5"]
+shows: ["max: 0.5", "max: 500ms"]

@@ -22,4 +22,3 @@ with:
       max: 0.02
 users: httproute/web
 ends: promoted completed
-rules: [failure-limit-unreachable]

@@ -1,7 +1,8 @@
-scenario: a query that hard-codes the canary's pod names is rejected, and the error suggests `{{pods}}`
+scenario: a query that hard-codes the canary's pod names stops a bad version
 source: https://github.com/fluxcd/flagger/issues/1434
 base: [deployment, service, httproute]
 with:
+  image: registry.example/web:2-bad50
   metrics: |
     - name: errors
       query: |
@@ -9,6 +10,6 @@ with:
         / sum(rate(http_requests_total{namespace="shop", pod=~"web-canary-.*"}[1m]))
       max: 0.05
 users: httproute/web
-ends: rejected metric-not-found
-rules: [query-no-data, query-same-for-both-versions]
+ends: rolled-back metric-failed
+rules: [query-same-for-both-versions]
 shows: ["{{pods}}"]

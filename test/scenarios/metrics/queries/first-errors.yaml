@@ -13,4 +13,4 @@ with:
 users: httproute/web
 ends: rolled-back metric-failed
 result: { steps: [{ metrics: [{ name: error rate, verdict: failed }] }] }
-shows: ["0.05"]
+shows: ["5%"]

@@ -1,7 +1,8 @@
-scenario: "`max-increase` on an error ratio that is 0 for stable gets a warning that suggests `max`"
+scenario: "`max-increase` on an error ratio that is 0 for stable stops a bad version"
 source: docs/metrics/prometheus.md, `max-increase` alone
 base: [deployment, service-numeric-target, httproute]
 with:
+  image: registry.example/web:2-bad50
   metrics: |
     - name: errors
       query: |
@@ -9,6 +10,4 @@ with:
         / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))
       max-increase: 20%
 users: httproute/web
-ends: promoted completed
-rules: [query-stable-zero]
-shows: ["`max`"]
+ends: rolled-back metric-failed

@@ -1,4 +1,4 @@
-scenario: a query on a label that only stable's pods have is rejected, because it would promote a bad version
+scenario: an error ratio on a label that only stable's pods have stops a bad version, and is corrected
 source: https://github.com/fluxcd/flagger/issues/839
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
@@ -11,6 +11,6 @@ with:
       max: 0.05
       every: 1s
 users: httproute/web
-ends: rejected invalid-config
-rules: [query-selects-by-app-name, query-unusual-gate, query-same-for-both-versions]
-shows: ["{{pods}}"]
+ends: rolled-back metric-failed
+rules: [query-same-for-both-versions]
+shows: ['http_requests_total{pod=~"{{pods}}"}']

@@ -1,9 +1,9 @@
-scenario: a `failure-limit` that no step is long enough to exceed gets a warning that suggests `failed-checks`
+scenario: a `failure-limit` above the measurements of one step holds that step, and stops a bad version
 source: Pmacoy/k8s-canary-pipeline, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:
   interval: 60s
-  command: plan
+  image: registry.example/web:2-bad50
   metrics: |
     - name: successes
       query: |
@@ -12,6 +12,4 @@ with:
       every: 30s
       failure-limit: 3
 users: httproute/web
-ends: planned planned
-rules: [failure-limit-unreachable]
-shows: ["`failure-limit: 3`", "`failed-checks: 4`"]
+ends: rolled-back metric-failed

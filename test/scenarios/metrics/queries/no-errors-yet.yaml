@@ -11,4 +11,4 @@ with:
       every: 1s
 users: httproute/web
 ends: promoted completed
-shows: [counts as zero failures]
+result: { steps: [{ metrics: [{ verdict: pass, canary: 0, failures: { canary: 0 } }] }] }

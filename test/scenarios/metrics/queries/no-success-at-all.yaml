@@ -11,4 +11,4 @@ with:
       min: 99
 users: httproute/web
 ends: rolled-back metric-failed
-shows: [counts as zero successes]
+result: { steps: [{ metrics: [{ verdict: failed, canary: 0, stable: 100 }] }] }

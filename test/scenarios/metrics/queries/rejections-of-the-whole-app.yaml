@@ -1,4 +1,4 @@
-scenario: a query on an `app` label that the canary does not have is rejected, and the error suggests `{{pods}}`
+scenario: a query on an `app` label that the canary does not have keeps its threshold, and has no value for the canary
 source: https://github.com/fluxcd/flagger/issues/402
 base: [deployment, service]
 with:
@@ -14,8 +14,9 @@ with:
 relabel:
   - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: rejected_requests }
 users: virtualservice/web
-ends: rejected invalid-config
-rules: [query-unusual-gate, query-same-for-both-versions, query-selects-by-app-name]
+ends: rolled-back metric-failed
+result: { steps: [{ metrics: [{ canary: null }] }, { metrics: [{ canary: null }] }] }
+rules: [query-same-for-both-versions]
 shows: ["{{pods}}"]
 ---
 apiVersion: networking.istio.io/v1

@@ -16,5 +16,5 @@ relabel:
   replacement: kube_pod_container_status_restarts_total
 users: httproute/web
 ends: rejected metric-invalid
-rules: [query-several-series, failure-limit-unreachable]
+rules: [query-several-series]
 shows: ["sum("]

@@ -1,4 +1,4 @@
-scenario: a regex that ends in stable's name is rejected, because it never matches the canary
+scenario: a regex that ends in stable's name is valid if the canary's series have that name too
 source: https://github.com/stefanprodan/podinfo/blob/master/docs/3-monitoring.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
@@ -12,6 +12,7 @@ with:
 relabel:
   - { source_labels: [code], regex: ".+", target_label: service, replacement: web }
 users: httproute/web
-ends: rejected invalid-config
-rules: [query-unusual-gate, query-same-for-both-versions, query-selects-by-app-name]
+ends: promoted completed
+result: { steps: [{ metrics: [{ canary: 0, stable: 0 }] }] }
+rules: [query-same-for-both-versions]
 shows: ["{{pods}}"]

@@ -1,4 +1,4 @@
-scenario: a query on the OpenTelemetry `service_name` that both versions share is rejected, and the error suggests `{{pods}}`
+scenario: a query on the OpenTelemetry `service_name` that both versions share stops a bad version
 source: https://opentelemetry.io/docs/specs/semconv/resource/#service
 base: [deployment, service, httproute]
 with:
@@ -12,6 +12,6 @@ with:
 relabel:
   - { target_label: service_name, replacement: web }
 users: httproute/web
-ends: rejected invalid-config
-rules: [query-unusual-gate, query-same-for-both-versions, query-selects-by-app-name]
+ends: rolled-back metric-failed
+rules: [query-same-for-both-versions]
 shows: ["{{pods}}"]

@@ -17,5 +17,5 @@ relabel:
   replacement: flask_http_request_total
 users: httproute/web
 ends: promoted completed
-rules: [failure-limit-unreachable, query-same-for-both-versions]
+rules: [query-same-for-both-versions]
 shows: ['{{pods}}']

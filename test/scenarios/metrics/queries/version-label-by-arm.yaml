@@ -13,6 +13,6 @@ with:
       failure-limit: 1
 users: httproute/web
 ends: rejected metric-not-found
-rules: [query-no-data, failure-limit-unreachable]
+rules: [query-no-data]
 shows: [version, "{{pods}}"]
 hides: ["vector(0)"]
