@@ -1,12 +1,20 @@
-// Compares both versions over all steps, with the figures that a dashboard would show.
+// Formats each metric's figures for a step and for the whole release, as a dashboard would show them.
 
 import { FAILED_KEY, REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { RequestCounts } from '../base/model/evidence.ts';
-import { listMembers } from '../base/model/group.ts';
 import { formatLoadMetricName } from '../base/model/load.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { LatencySpec } from '../base/model/metric-spec.ts';
+import { findQueryGate, type MetricSpec } from '../base/model/metric-spec.ts';
+import type { QueryGate, RecognisedGate } from '../base/model/query-gate.ts';
+import {
+  computeQueryValue,
+  formatQueryValue,
+  getQueryScope,
+  type QueryScope,
+  scaleStatistic,
+} from '../base/model/query-value.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
 import {
   computeAssumedProbeShare,
@@ -14,26 +22,58 @@ import {
   getReportedRouteCounts,
   toReportedCounts,
 } from '../base/model/reported-counts.ts';
-import type { Rollout } from '../base/model/rollout.ts';
+import type { Rollout, StepMetric } from '../base/model/rollout.ts';
 import { isClientError } from '../base/promql/statuses.ts';
-import { formatRate, formatWeight } from '../base/util/format.ts';
+import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
 import { formatLatencyQuantile, formatMeanLatency, wereProbesDisproved } from '../core/analysis/figures.ts';
 import { sumLoadCounts } from '../core/analysis/load.ts';
+import { truncateWithEllipsis } from './escape.ts';
+import type { InlineText } from './inline.ts';
 import { inlineText } from './inline.ts';
-import { renderMarkdownTable } from './markdown-table.ts';
-import { findStepMetric, listMetricColumns } from './subject.ts';
-import { formatMetricColumnTitle, formatVersionMetricValue } from './table.ts';
+import { formatMetricValue } from './numbers.ts';
+import { findMetric, findStepMetric, listMetricNames } from './subject.ts';
 
-export type ComparisonRow = Readonly<Record<'title' | VersionRole, string>>;
+export type VersionFigures = Readonly<Record<VersionRole, string | null>>;
 
-const MAX_ROWS_PER_DEPLOYMENT = 20;
+export interface ComparisonRow extends VersionFigures {
+  readonly title: string;
+  /** Set if there is only one value, which is in `stable`. */
+  readonly scopeLabel?: string | undefined;
+  /** Set if the values cannot be added up, and are those of one step. */
+  readonly period?: 'worst step' | 'last step';
+}
+
+/** A metric as the step table shows it. Its own figures are those of the whole release. */
+export interface MetricColumn extends ComparisonRow {
+  readonly name: string;
+  readonly limits: readonly string[];
+  readonly formatStep: (metric: StepMetric) => VersionFigures;
+}
+
+export const NO_FIGURE = '–';
+const MAX_NAME_LENGTH = 30;
+const MAX_FIGURE_LENGTH = 40;
+
+export const SCOPE_LABELS: Readonly<Partial<Record<QueryScope, string>>> = {
+  'service-wide': 'whole service',
+  'without-canary': 'without the canary',
+  unknown: 'not by version',
+};
+
+const formatVersions = (format: (version: VersionRole) => string | null): VersionFigures => ({
+  canary: format('canary'),
+  stable: format('stable'),
+});
 
 /** Returns no row if the canary has no value. */
-const buildRow = (title: string, format: (version: VersionRole) => string | null): readonly ComparisonRow[] => {
-  const canary = format('canary');
-  return canary === null ? [] : [{ title, canary, stable: format('stable') ?? '–' }];
-};
+const buildRow = (title: string, format: (version: VersionRole) => string | null): readonly ComparisonRow[] =>
+  format('canary') === null ? [] : [{ title, ...formatVersions(format) }];
+
+const formatGateValue = (gate: QueryGate, value: number | null): string | null =>
+  value === null || !Number.isFinite(value)
+    ? null
+    : truncateWithEllipsis(formatQueryValue(gate, value), MAX_FIGURE_LENGTH);
 
 const formatCounts = ({ failures, requests }: RequestCounts): string | null =>
   Math.round(requests) > 0 ? formatRate(failures, requests) : null;
@@ -43,37 +83,146 @@ const countResponses = (counts: RouteCounts, isFailure: (key: string) => boolean
   requests: sumOverRoutes(counts, REQUESTS_KEY),
 });
 
+const listStepMetrics = ({ record }: Rollout, name: string): readonly StepMetric[] =>
+  record.steps.flatMap((step) => findStepMetric(step, name) ?? []);
+
+const sumStepCounts = (steps: readonly StepMetric[], version: VersionRole): RequestCounts => ({
+  failures: steps.reduce((sum, { failures }) => sum + (failures?.[version] ?? 0), 0),
+  requests: steps.reduce((sum, { requests }) => sum + (requests?.[version] ?? 0), 0),
+});
+
 /** The totals go on after the promotion, when both Deployments run the new version. The counts by route do not. */
-const countUntilPromotion = (
-  { promotion, record }: Rollout,
-  metric: MetricState,
-  version: VersionRole,
-): RequestCounts => {
+const countUntilPromotion = (rollout: Rollout, metric: MetricState, version: VersionRole): RequestCounts => {
   const { name, total } = metric;
   const counts = getReportedRouteCounts(metric);
   // The canary's total is also the report's Impact. Stable's would include the rechecks, unlike its other rows.
-  if (promotion.committedAt === null && (version === 'canary' || counts === undefined))
+  if (rollout.promotion.committedAt === null && (version === 'canary' || counts === undefined))
     return toReportedCounts(total[version]);
   if (counts !== undefined) return countResponses(counts[version], (key) => key === FAILED_KEY);
   // A large state is saved without its counts by route.
-  const sumSteps = (field: keyof RequestCounts): number =>
-    record.steps.reduce((sum, step) => sum + (findStepMetric(step, name)?.[field]?.[version] ?? 0), 0);
-  return { failures: sumSteps('failures'), requests: sumSteps('requests') };
+  return sumStepCounts(listStepMetrics(rollout, name), version);
 };
 
-const buildErrorRows = (rollout: Rollout, metric: MetricState): readonly ComparisonRow[] => {
-  const { plan, reason } = rollout;
-  const { name } = metric;
-  const counts = getReportedRouteCounts(metric);
-  const rows = buildRow(getMetricTitle(plan.metrics, name), (version) =>
-    formatCounts(countUntilPromotion(rollout, metric, version)),
-  );
-  if (counts === undefined || reason?.metric !== name || reason.cause !== 'client-errors') return rows;
-  return [
-    ...buildRow('3xx and 4xx responses', (version) => formatCounts(countResponses(counts[version], isClientError))),
-    ...rows,
-  ];
+/** A success rate is followed by its successes, so that the fraction equals the rate. */
+const formatGateRate = (gate: RecognisedGate, counts: RequestCounts): string | null => {
+  const requests = Math.round(counts.requests);
+  if (requests <= 0) return null;
+  const failures = Math.min(requests, Math.round(counts.failures));
+  const part = gate.formula.factor < 0 ? requests - failures : failures;
+  return `${formatGateValue(gate, scaleStatistic(gate.formula, failures / requests))} (${formatCount(part)}/${formatCount(requests)})`;
 };
+
+const listLimits = (spec: MetricSpec | undefined): readonly string[] => {
+  const gate = findQueryGate(spec);
+  if (gate === null)
+    return spec?.kind === 'counted' && spec.ceiling !== null ? [`≤ ${formatNumber(100 * spec.ceiling, '%')}`] : [];
+  const limits: string[] = [];
+  if (gate.min !== null) limits.push(`≥ ${formatGateValue(gate, gate.min)}`);
+  if (gate.max !== null) limits.push(`≤ ${formatGateValue(gate, gate.max)}`);
+  if (gate.maxIncrease !== null) limits.push(`≤ stable +${formatNumber(100 * gate.maxIncrease, '%')}`);
+  if (gate.maxDecrease !== undefined) limits.push(`≥ stable −${formatNumber(100 * gate.maxDecrease, '%')}`);
+  return limits;
+};
+
+/** Returns how far a step's value is within its nearest threshold. It is negative beyond that threshold. */
+const computeMargin = ({ min, max, maxIncrease, maxDecrease }: QueryGate, { canary, stable }: StepMetric): number => {
+  const value = canary ?? stable ?? 0;
+  const margins = [Number.MAX_VALUE];
+  if (min !== null) margins.push(value - min);
+  if (max !== null) margins.push(max - value);
+  if (stable !== null && maxIncrease !== null) margins.push(stable * (1 + maxIncrease) - value);
+  if (stable !== null && maxDecrease !== undefined) margins.push(value - stable * (1 - maxDecrease));
+  return Math.min(...margins);
+};
+
+/** Builds a column from the steps alone, for values that cannot be added up. */
+const buildColumnFromSteps = (rollout: Rollout, name: string, spec?: MetricSpec, state?: MetricState): MetricColumn => {
+  const gate = findQueryGate(spec);
+  const scopeLabel = SCOPE_LABELS[getQueryScope(spec, state)];
+  const formatStep = (metric: StepMetric | undefined): VersionFigures =>
+    formatVersions((version) => {
+      if (metric?.[version] == null) return null;
+      if (gate !== null) return formatGateValue(gate, metric[version]);
+      return metric.requests === null ? formatMetricValue(metric[version], metric.unit) : formatRatio(metric[version]);
+    });
+  const steps = listStepMetrics(rollout, name).filter(({ canary, stable }) => (scopeLabel ? stable : canary) !== null);
+  if (gate !== null) steps.sort((a, b) => computeMargin(gate, b) - computeMargin(gate, a));
+  return {
+    name,
+    title: truncateWithEllipsis(getMetricTitle(rollout.plan.metrics, name), MAX_NAME_LENGTH),
+    limits: listLimits(spec),
+    scopeLabel,
+    formatStep,
+    period: gate === null ? 'last step' : 'worst step',
+    ...formatStep(steps.at(-1)),
+  };
+};
+
+/** Returns the share of slow requests, which the analysis compares and `result` has for each step. */
+const buildSlowShareRows = (
+  rollout: Rollout,
+  { name, unit }: LatencySpec,
+  { streams }: MetricState,
+): readonly ComparisonRow[] => {
+  const bound = streams[0]?.latencyBound ?? null;
+  if (bound === null) return [];
+  const title = truncateWithEllipsis(getMetricTitle(rollout.plan.metrics, name), MAX_NAME_LENGTH);
+  const figures = formatVersions((version) => formatCounts(sumStepCounts(listStepMetrics(rollout, name), version)));
+  return (figures.canary ?? figures.stable) === null
+    ? []
+    : [{ title: `${title} > ${formatMetricValue(bound, unit)}`, ...figures }];
+};
+
+const buildLatencyColumn = (
+  rollout: Rollout,
+  spec: LatencySpec,
+  state: MetricState,
+  fromSteps: MetricColumn,
+): MetricColumn => {
+  const { period: _period, ...column } = fromSteps;
+  const counts = getReportedRouteCounts(state);
+  const { gate } = spec;
+  if (gate !== undefined) {
+    if (counts === undefined) return fromSteps;
+    return {
+      ...column,
+      ...formatVersions((version) => formatGateValue(gate, computeQueryValue(gate.formula, counts[version]))),
+    };
+  }
+  const latest = listStepMetrics(rollout, spec.name).findLast(
+    ({ latency }) => latency?.canary ?? latency?.stable,
+  )?.latency;
+  // The steps have no latency if the histogram's unit is unknown, or if version 1.1.0 or earlier recorded them.
+  if (latest === undefined) {
+    const [slowShare] = buildSlowShareRows(rollout, spec, state);
+    return slowShare === undefined ? fromSteps : { ...column, ...slowShare };
+  }
+  const isMean = latest.statistic === 'mean';
+  const title = `${column.title}${isMean ? ', mean' : ' p99'}`;
+  const formatStep = ({ latency }: StepMetric): VersionFigures =>
+    formatVersions((version) => (latency?.statistic === latest.statistic ? latency[version] : null));
+  if (counts === undefined) return { ...fromSteps, ...latest, title, formatStep };
+  const figures = formatVersions((version) =>
+    isMean ? formatMeanLatency(spec, counts[version]) : formatLatencyQuantile(spec, counts[version], 0.99),
+  );
+  return { ...column, ...figures, title, formatStep };
+};
+
+export const buildMetricColumn = (rollout: Rollout, name: string): MetricColumn => {
+  const { spec, state } = findMetric(rollout, name);
+  const fromSteps = buildColumnFromSteps(rollout, name, spec, state);
+  if (spec === undefined || state === undefined || spec.kind === 'measured') return fromSteps;
+  if (spec.kind === 'latency') return buildLatencyColumn(rollout, spec, state, fromSteps);
+  const { period: _period, ...column } = fromSteps;
+  const figures = formatVersions((version) => {
+    const counts = countUntilPromotion(rollout, state, version);
+    return spec.gate === undefined ? formatCounts(counts) : formatGateRate(spec.gate, counts);
+  });
+  return figures.canary === null && fromSteps.canary !== null ? fromSteps : { ...column, ...figures };
+};
+
+export const formatTitleWithLimits = ({ title, limits }: MetricColumn): string =>
+  `${title} ${limits.join(', ')}`.trim();
 
 /** Probes are fast, so with more of them a slow version could show a lower median than the other. */
 const MAX_PROBE_SHARE_FOR_MEDIAN = 0.25;
@@ -84,14 +233,14 @@ const mayProbesDistortMedian = (metric: MetricState): boolean =>
     (version) => computeAssumedProbeShare(countRequestsUntilPromotion(metric, version)) > MAX_PROBE_SHARE_FOR_MEDIAN,
   );
 
-/** Returns no rows if the histogram's unit is unknown. */
+/** Returns no rows if the histogram's unit is unknown, or for a `query`, which has its own statistic. */
 export const buildLatencyRows = (
   { plan, reason }: Rollout,
   spec: LatencySpec,
   metric: MetricState,
 ): readonly ComparisonRow[] => {
   const counts = getReportedRouteCounts(metric);
-  if (counts === undefined) return [];
+  if (counts === undefined || spec.gate !== undefined) return [];
   const title = getMetricTitle(plan.metrics, spec.name);
   const buildQuantileRow = (percentile: number): readonly ComparisonRow[] =>
     buildRow(`${title} p${percentile}`, (version) => formatLatencyQuantile(spec, counts[version], percentile / 100));
@@ -103,54 +252,48 @@ export const buildLatencyRows = (
   return [...quantiles, ...buildRow(`${title}, mean`, (version) => formatMeanLatency(spec, counts[version]))];
 };
 
-/** The values of a query cannot be added up, so the latest step that has one is shown. */
-const buildLatestValueRows = (rollout: Rollout, name: string): readonly ComparisonRow[] => {
-  const step = rollout.record.steps.findLast((candidate) => findStepMetric(candidate, name)?.canary != null) ?? null;
-  const metric = findStepMetric(step, name);
-  if (step === null || metric === null) return [];
-  const title = `${formatMetricColumnTitle(rollout, name)} at ${formatWeight(step.weight)}`;
-  return buildRow(title, (version) => formatVersionMetricValue(metric, version));
-};
-
-const buildMetricRows = (rollout: Rollout, name: string): readonly ComparisonRow[] => {
-  const spec = rollout.plan.metrics.find((candidate) => candidate.name === name);
-  const metric = rollout.analysis.metrics.find((candidate) => candidate.name === name);
-  let rows: readonly ComparisonRow[] = [];
-  if (metric !== undefined && spec?.kind === 'counted') rows = buildErrorRows(rollout, metric);
-  if (metric !== undefined && spec?.kind === 'latency') rows = buildLatencyRows(rollout, spec, metric);
-  return rows.length > 0 ? rows : buildLatestValueRows(rollout, name);
-};
-
 export const buildLoadRows = ({ checks: { load } }: Rollout): readonly ComparisonRow[] => {
   if (load === undefined) return [];
   const counts = sumLoadCounts(load, 'errors');
   return buildRow(getMetricTitle([], formatLoadMetricName('errors')), (version) => formatCounts(counts[version]));
 };
 
-export const listComparisonRows = (rollout: Rollout): readonly ComparisonRow[] => {
-  // The steps also have the checks of Flagger or Argo Rollouts.
-  const metrics = [...listMetricColumns(rollout), ...rollout.record.steps.flatMap((step) => step.metrics)];
-  const rows = [...new Set(metrics.map(({ name }) => name))].flatMap((name) => buildMetricRows(rollout, name));
-  return [...rows.slice(0, MAX_ROWS_PER_DEPLOYMENT), ...buildLoadRows(rollout)];
+/** Lists the figures that show a failure which the metric's column may not, such as a slowdown below the p99. */
+export const listFailureRows = (rollout: Rollout): readonly ComparisonRow[] => {
+  const { plan, reason } = rollout;
+  const { spec, state } = findMetric(rollout, reason?.metric);
+  const counts = state && getReportedRouteCounts(state);
+  if (reason?.code !== 'metric-failed' || counts === undefined) return [];
+  if (reason.cause === 'client-errors')
+    return buildRow('3xx and 4xx responses', (version) => formatCounts(countResponses(counts[version], isClientError)));
+  if (spec?.kind !== 'latency' || spec.gate !== undefined) return [];
+  return buildRow(`${getMetricTitle(plan.metrics, spec.name)}, mean`, (version) =>
+    formatMeanLatency(spec, counts[version]),
+  );
 };
 
-/** Returns null if no metric has a value for the canary. */
-export const renderComparisonTable = (rollout: Rollout): string | null => {
-  const rows = listMembers(rollout).flatMap((member) =>
-    listComparisonRows(member).map((row) => ({ ...row, deployment: member.plan.target.deployment })),
+export const listLatencyDetailRows = (rollout: Rollout): readonly ComparisonRow[] =>
+  rollout.plan.metrics.flatMap(({ name }) => {
+    const { spec, state } = findMetric(rollout, name);
+    if (spec?.kind !== 'latency' || state === undefined) return [];
+    return [...buildLatencyRows(rollout, spec, state), ...buildSlowShareRows(rollout, spec, state)];
+  });
+
+export const hasReleaseFigure = ({ scopeLabel, canary, stable }: ComparisonRow): boolean =>
+  (scopeLabel ? stable : canary) !== null;
+
+/** Lists the main figure of each metric for the whole release. */
+export const listComparisonRows = (rollout: Rollout): readonly ComparisonRow[] => {
+  // The steps also have the checks of Flagger or Argo Rollouts.
+  const stepNames = rollout.record.steps.flatMap(({ metrics }) => metrics.map(({ name }) => name));
+  const columns = [...new Set([...listMetricNames(rollout), ...stepNames])].map((name) =>
+    buildMetricColumn(rollout, name),
   );
-  if (rows.length === 0) return null;
-  return renderMarkdownTable(
-    [
-      {
-        title: 'Deployment',
-        isShown: rollout.members !== undefined,
-        renderCell: (row) => inlineText`${row.deployment}`,
-      },
-      { title: 'Over all steps', align: 'left', renderCell: ({ title }) => inlineText`${title}` },
-      { title: 'Canary', align: 'right', renderCell: ({ canary }) => inlineText`${canary}` },
-      { title: 'Stable', align: 'right', renderCell: ({ stable }) => inlineText`${stable}` },
-    ],
-    rows,
-  );
+  return [...columns.filter(hasReleaseFigure), ...buildLoadRows(rollout)];
+};
+
+export const describeComparisonRow = ({ title, period, scopeLabel, canary, stable }: ComparisonRow): InlineText => {
+  const subject = period === undefined ? title : `${title}, ${period}`;
+  if (scopeLabel !== undefined) return inlineText`${subject}: ${stable ?? NO_FIGURE} (${scopeLabel})`;
+  return inlineText`${subject}: canary ${canary ?? NO_FIGURE}, stable ${stable ?? NO_FIGURE}`;
 };

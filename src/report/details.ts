@@ -76,7 +76,6 @@ export const buildAnalysisDetailsSection = (rollout: Rollout): ReportSection | n
   const directScrapeNote = rollout.record.steps.length === 0 ? null : describeDirectScraping(rollout.plan);
   return buildReportSection(inlineText`Analysis details`, [
     toMarkdown(describeRouterSetup(rollout)),
-    rollout.record.steps.length === 0 ? null : renderStepTimesTable(rollout),
     directScrapeNote === null ? null : toMarkdown(directScrapeNote),
     ...renderMetricDetails(rollout),
     toMarkdown(describeAffectedResources(rollout)),
@@ -87,6 +86,7 @@ export const renderMetricDetails = (rollout: Rollout): readonly (string | null)[
   const { metrics, analysis, target } = rollout.plan;
   if (rollout.record.steps.length === 0) return [];
   return [
+    renderStepTimesTable(rollout),
     metrics.some(isPromqlMetric) ? formatGraphTimeRangeHint(rollout) : null,
     ...metrics.flatMap((spec) => [
       toMarkdown(inlineText`${formatMetricHeading(metrics, spec.name)}: ${describeMetricSettings(spec, analysis)}`),
@@ -121,13 +121,14 @@ const describeRouterSetup = (rollout: Rollout): InlineText => {
 const renderStepTimesTable = (rollout: Rollout): string => {
   const rows = rollout.record.steps.map((step) => [
     formatWeight(step.weight),
+    step.observedShare === null ? '' : formatWeight(step.observedShare),
     formatClockTime(step.startedAt),
     step.verifiedAt === null ? '' : formatClockTime(step.verifiedAt),
     step.verification === null ? '' : VERIFICATION_LEVEL_TEXTS[step.verification],
     step.endedAt === null ? '' : formatClockTime(step.endedAt),
   ]);
-  const align = ['r', 'l', 'l', 'l', 'l'];
-  return markdownTable([['Weight', 'Started (UTC)', 'Verified', 'Verification', 'Ended'], ...rows], {
+  const align = ['r', 'r', 'l', 'l', 'l', 'l'];
+  return markdownTable([['Weight', 'Observed', 'Started (UTC)', 'Verified', 'Verification', 'Ended'], ...rows], {
     align,
     alignDelimiters: false,
   });

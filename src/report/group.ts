@@ -16,7 +16,7 @@ import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { renderPreviewInstructions } from './preview.ts';
 import { renderDryRunResults } from './sections.ts';
 import { findMostUrgentWait, getNewVersionWeight, listRouteDisplayNames, wasRolloutAborted } from './subject.ts';
-import { renderStepTable } from './table.ts';
+import { renderOtherFigures, renderStepTable } from './table.ts';
 import { formatOldAndNewVersion } from './versions.ts';
 
 interface GroupRow {
@@ -103,6 +103,7 @@ export const buildOtherMemberSections = ({ plan, members = [] }: Rollout, now: M
         renderPreviewInstructions(member),
         ...renderDryRunResults(member),
         member.record.steps.length === 0 ? null : renderStepTable(member, now),
+        renderOtherFigures(member),
       ]),
       buildChartSection(member, now, inlineText`Charts of ${member.plan.target.deployment}`),
     ]);

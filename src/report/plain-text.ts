@@ -11,7 +11,7 @@ const NO_BREAK_SPACE = '\u00a0';
 const stripInlineMarkdown = (markdown: string): string =>
   decodeHtmlEntities(
     markdown
-      .replace(/&nbsp;|\u00a0/g, ' ')
+      .replace(/&nbsp;|\u00a0|<br>/g, ' ')
       .replace(/`[^`]*`|<code>.*?<\/code>/g, (code) => code.replaceAll(' ', NO_BREAK_SPACE))
       .replaceAll('`', '')
       .replace(/<\/?(?:sub|code|summary|details)>/g, '')

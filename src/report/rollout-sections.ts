@@ -3,16 +3,14 @@
 import { getLeadMember } from '../base/model/group.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { PodNote } from '../base/model/outcome.ts';
-import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { PodDiagnostics } from '../base/model/pod-diagnostics.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { describeObjectChanges } from '../base/model/whole-release.ts';
 import type { Ms } from '../base/util/units.ts';
-import { hasHaltedAfterCleanup, hasStepEndedUnanalysed } from '../core/rollout/status.ts';
+import { hasHaltedAfterCleanup } from '../core/rollout/status.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { buildChartSection } from './chart/section.ts';
 import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
-import { renderComparisonTable } from './comparison.ts';
 import { buildConfigChangesSection } from './config-changes.ts';
 import {
   buildAnalysisDetailsSection,
@@ -34,7 +32,7 @@ import {
   renderRolloutStatusParagraphs,
   renderSuccessDetails,
 } from './sections.ts';
-import { renderStepTable } from './table.ts';
+import { renderOtherFigures, renderStepTable } from './table.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { buildCheckWorkflowsSection, describeRunningChecks } from './workflows.ts';
 
@@ -46,50 +44,13 @@ export interface RolloutReportOptions {
   readonly showsPodLogs: boolean;
 }
 
-/** After a crash, a hang or an abort, the counted requests look healthy, and would distract from the cause. */
-const doFiguresExplainOutcome = ({ phase, reason, plan }: Rollout): boolean =>
-  phase !== 'rolled-back' ||
-  (reason?.code === 'metric-failed' &&
-    reason.cause !== 'unanswered' &&
-    reason.cause !== 'oom-killed' &&
-    plan.metrics.some(({ name }) => name === reason.metric));
-
-const formatStepsTitle = (rollout: Rollout): string => {
-  const steps = rollout.record.steps.filter(({ weight }) => weight > 0);
-  const count = steps.filter((step) => hasStepEndedUnanalysed(rollout, step)).length;
-  return count === 0 ? 'Steps' : `Steps (${count} of ${steps.length} not analysed)`;
-};
-
-/** A rollout that is over shows one table. An open or halted one also shows how far it has come. */
-const buildTableSections = (
-  rollout: Rollout,
-  now: Ms,
-): Readonly<Record<'visible' | 'collapsed', ReportSection | null>> => {
-  const { phase, record } = rollout;
-  const comparison = renderComparisonTable(rollout);
-  const showsComparison = comparison !== null && doFiguresExplainOutcome(rollout);
-  const isOver = isPromotedOrPassed(phase) || phase === 'rolled-back';
-  const hasSteps = record.steps.length > 0;
-  const showsSteps = isOver ? hasSteps && comparison === null : hasSteps || record.finishedAt === null;
-  return {
-    visible: buildReportSection(null, [
-      showsComparison ? comparison : null,
-      showsSteps ? renderStepTable(rollout, now, 'short') : null,
-      renderControlCommandsHint(rollout),
-    ]),
-    collapsed: buildReportSection(inlineText`${formatStepsTitle(rollout)}`, [
-      hasSteps && !showsSteps ? renderStepTable(rollout, now) : null,
-      showsComparison ? null : comparison,
-    ]),
-  };
-};
-
 export const buildRolloutSections = (
   rollout: Rollout,
   { now, journal, pods, showsPodLogs }: RolloutReportOptions,
   diagnostics: PodDiagnostics | undefined,
 ): readonly (ReportSection | null)[] => {
-  const tables = buildTableSections(rollout, now);
+  const { steps, finishedAt } = rollout.record;
+  const showsSteps = steps.length > 0 || finishedAt === null || rollout.checks.load !== undefined;
   const { wholeRelease } = getLeadMember(rollout).plan.target;
   const changes = [
     buildConfigChangesSection(rollout)?.body ?? null,
@@ -114,20 +75,20 @@ export const buildRolloutSections = (
       ...renderHaltedRolloutAdvice(rollout),
     ]),
     buildReportSection(null, renderDryRunResults(rollout)),
-    tables.visible,
+    buildReportSection(null, [showsSteps ? renderStepTable(rollout, now) : null, renderControlCommandsHint(rollout)]),
     buildOddResponsesSection(rollout),
     showsChanges ? buildReportSection(null, changes) : null,
     buildWarningsSection(rollout.record.warnings),
     buildChartSection(rollout, now),
     podLogs && { ...podLogs, isOpen: showsPodLogs && rollout.reason?.code === 'canary-not-ready' },
-    tables.collapsed,
-    ...buildOtherMemberSections(rollout, now),
     showsChanges ? null : buildReportSection(inlineText`Changes`, changes),
     buildReportSection(inlineText`More results`, [
-      rollout.record.finishedAt === null ? null : renderStatusCodes(rollout),
+      renderOtherFigures(rollout),
+      finishedAt === null ? null : renderStatusCodes(rollout),
       renderPodResourceUsage(diagnostics),
       renderSuccessDetails(rollout),
     ]),
+    ...buildOtherMemberSections(rollout, now),
     buildCommandAuditSection(rollout),
     buildCheckWorkflowsSection(rollout),
     buildPreflightNotesSection(rollout),

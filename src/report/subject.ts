@@ -3,6 +3,7 @@
 import { getApiGroup } from '../base/kube/objects.ts';
 import type { ObjectRef } from '../base/kube/refs.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import type { MetricState } from '../base/model/metric.ts';
 import { getMetricLabel } from '../base/model/metric-label.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
@@ -71,19 +72,20 @@ export const VERIFICATION_LEVEL_TEXTS: Readonly<Record<VerificationLevel, string
 
 export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => rollout.record.steps.at(-1) ?? null;
 
-export type MetricColumn = Pick<MetricSpec, 'name' | 'kind'>;
-
-/**
- * Lists the metrics that have a value in each step. A mean latency and a log error rate are shown like a query's value.
- */
-export const listMetricColumns = ({ plan }: Rollout): readonly MetricColumn[] => {
-  const columns = plan.metrics.map(
-    (spec): MetricColumn =>
-      spec.kind === 'latency' && spec.form !== undefined ? { name: spec.name, kind: 'measured' } : spec,
-  );
-  if (plan.analysis.logs !== undefined) columns.push({ name: LOGS_METRIC_NAME, kind: 'measured' });
-  return columns;
+/** Lists the metrics that have a value in each step. */
+export const listMetricNames = ({ plan }: Rollout): readonly string[] => {
+  const names = plan.metrics.map(({ name }) => name);
+  if (plan.analysis.logs !== undefined) names.push(LOGS_METRIC_NAME);
+  return names;
 };
+
+export const findMetric = (
+  { plan, analysis }: Rollout,
+  name: string | null | undefined,
+): { readonly spec: MetricSpec | undefined; readonly state: MetricState | undefined } => ({
+  spec: plan.metrics.find((spec) => spec.name === name),
+  state: analysis.metrics.find((state) => state.name === name),
+});
 
 export const findStepMetric = (step: StepRecord | null, name: string | null): StepMetric | null =>
   step?.metrics.find((metric) => metric.name === name) ?? null;

@@ -1,22 +1,29 @@
-import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { PlannedStep } from '../base/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
-import { formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
+import { formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
 import { OTHER_BUCKETS_NOTE } from '../core/analysis/figures.ts';
 import { hasStepEndedUnanalysed } from '../core/rollout/status.ts';
 import { formatCommandActor } from './audit.ts';
+import {
+  buildLoadRows,
+  buildMetricColumn,
+  type ComparisonRow,
+  describeComparisonRow,
+  formatTitleWithLimits,
+  hasReleaseFigure,
+  listComparisonRows,
+  listFailureRows,
+  listLatencyDetailRows,
+  type MetricColumn,
+  NO_FIGURE,
+  type VersionFigures,
+} from './comparison.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import { boldText, EMPTY_INLINE_TEXT, type InlineText, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
-import { formatDurationProgress, formatHoldDuration, formatMetricValue } from './numbers.ts';
-import {
-  findMostUrgentWait,
-  formatMetricName,
-  formatStepSuffix,
-  listMetricColumns,
-  type MetricColumn,
-} from './subject.ts';
+import { formatDurationProgress, formatHoldDuration } from './numbers.ts';
+import { findMostUrgentWait, findStepMetric, formatMetricName, formatStepSuffix, listMetricNames } from './subject.ts';
 
 /**
  * Only this many metrics fit into the step table of a pull request comment. The other metrics appear in the report's
@@ -24,28 +31,43 @@ import {
  */
 const MAX_METRIC_COLUMNS = 4;
 const MAX_NAME_LENGTH = 60;
-const MAX_HEADER_NAME_LENGTH = 30;
+const MAX_OTHER_FIGURES = 20;
 
 /** A step's cells, in the order of the table's columns. */
 type StepRow = readonly InlineText[];
 
+/** The metric that ended the rollout always gets a column, and dry-run metrics are the first to lose theirs. */
+const selectMetricColumns = (rollout: Rollout): readonly MetricColumn[] => {
+  const { plan, reason, record } = rollout;
+  const rank = (name: string): number => {
+    if (name === reason?.metric) return 0;
+    return plan.metrics.some((spec) => spec.name === name && spec.dryRun) ? 2 : 1;
+  };
+  const hasValues = (name: string): boolean =>
+    record.steps
+      .map((step) => findStepMetric(step, name))
+      .some((metric) => (metric?.canary ?? metric?.stable ?? metric?.latency?.canary) != null);
+  const names = listMetricNames(rollout).filter((name) => name === reason?.metric || hasValues(name));
+  const selected = names.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_METRIC_COLUMNS);
+  return names.filter((name) => selected.includes(name)).map((name) => buildMetricColumn(rollout, name));
+};
+
 /**
- * Renders a table of the steps that have started, without empty columns. The other steps are named in a line below. The
- * `short` form leaves out latency, which a step has only as a share of slow requests.
+ * Renders a table of the steps that have started and of the whole release, without empty columns. The other steps are
+ * named in a line below.
  */
-export const renderStepTable = (rollout: Rollout, now: Ms, form: 'full' | 'short' = 'full'): string => {
-  const metrics = listMetricColumns(rollout)
-    .filter((metric) => hasMetricValues(rollout, metric) && (form === 'full' || metric.kind !== 'latency'))
-    .slice(0, MAX_METRIC_COLUMNS);
+export const renderStepTable = (rollout: Rollout, now: Ms): string => {
+  const metrics = selectMetricColumns(rollout);
   const rows = rollout.record.steps.map((record, index) =>
     buildStartedStepCells(rollout, record, rollout.plan.steps[index] ?? null, metrics, now),
   );
+  if (hasFailedAtFullLoad(rollout)) rows.push(buildFullLoadCells(rollout, metrics));
+  if (rows.length > 0 && metrics.some(hasReleaseFigure)) rows.push(buildWholeReleaseCells(rollout, metrics));
   const headers: readonly Pick<TableColumn<StepRow>, 'title' | 'align'>[] = [
     { title: '', align: 'center' },
     { title: 'Weight', align: 'right' },
-    { title: 'Observed', align: 'right' },
     { title: 'Duration', align: 'right' },
-    ...metrics.map((metric) => ({ title: formatMetricHeader(rollout, metric), align: 'left' as const })),
+    ...metrics.map((metric) => ({ title: formatMetricHeader(metric), align: 'left' as const })),
     { title: 'Verdict', align: 'left' },
   ];
   const columns = headers.map(
@@ -58,32 +80,63 @@ export const renderStepTable = (rollout: Rollout, now: Ms, form: 'full' | 'short
 
   const blocks = rows.length === 0 ? [] : [withNonBreakingUnits(renderMarkdownTable(columns, rows))];
   const notes: InlineText[] = [];
-  if (hasFailedAtFullLoad(rollout))
-    notes.push(inlineText`❌ ${boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`)}: failed at full load.`);
-  if (rollout.plan.steps.length > rows.length) notes.push(describeRemainingSteps(rollout));
-  if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable within the step.`);
-  if (form === 'full' && rollout.analysis.metrics.some(({ lacksLatencyBound }) => lacksLatencyBound))
+  if (rollout.plan.steps.length > rollout.record.steps.length) notes.push(describeRemainingSteps(rollout));
+  if (rollout.reason?.cause === 'unanswered')
+    notes.push(inlineText`The figures leave out requests without a response.`);
+  if (rollout.analysis.metrics.some(({ lacksLatencyBound }) => lacksLatencyBound))
     notes.push(inlineText`For latency, ${OTHER_BUCKETS_NOTE}.`);
+  for (const row of withoutShownRows(listRowsBelowTable(rollout), metrics))
+    blocks.push(toMarkdown(inlineText`${describeComparisonRow(row)} overall.`));
   if (notes.length > 0) blocks.push(toMarkdown(joinInline(notes, ' ')));
   return blocks.join('\n\n');
 };
 
-const hasMetricValues = ({ record }: Rollout, column: MetricColumn): boolean =>
-  record.steps.some(({ metrics }) =>
-    metrics.some(({ name, canary, stable }) => name === column.name && (canary ?? stable) !== null),
-  );
+const listRowsBelowTable = (rollout: Rollout): readonly ComparisonRow[] => [
+  ...listFailureRows(rollout),
+  ...buildLoadRows(rollout),
+];
 
-/** A step's latency is its share of slow requests, so the title has the bound. */
-export const formatMetricColumnTitle = ({ plan, analysis }: Rollout, name: string): string => {
-  const spec = plan.metrics.find((candidate) => candidate.name === name);
-  const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.latencyBound ?? null;
-  const title = truncateWithEllipsis(getMetricTitle(plan.metrics, name), MAX_HEADER_NAME_LENGTH);
-  return spec?.kind === 'latency' && bound !== null ? `${title} > ${formatNumber(bound, spec.unit ?? '')}` : title;
+const withoutShownRows = (rows: readonly ComparisonRow[], shown: readonly ComparisonRow[]): readonly ComparisonRow[] =>
+  rows.filter((row) => !shown.some(({ title }) => title === row.title));
+
+/** Renders the figures of the whole release for which the step table has no room. */
+export const renderOtherFigures = (rollout: Rollout): string => {
+  const main = listComparisonRows(rollout);
+  const rows = [...main, ...withoutShownRows(listLatencyDetailRows(rollout), main)];
+  return withoutShownRows(rows, [...selectMetricColumns(rollout), ...listRowsBelowTable(rollout)])
+    .slice(0, MAX_OTHER_FIGURES)
+    .map((row) => `- ${toMarkdown(describeComparisonRow(row))}`)
+    .join('\n');
 };
 
-/** Non-breaking spaces keep the header on a line. */
-const formatMetricHeader = (rollout: Rollout, { name }: MetricColumn): string =>
-  toMarkdown(inlineText`${formatMetricColumnTitle(rollout, name)}`).replaceAll(' ', '\u00a0');
+const formatMetricHeader = (column: MetricColumn): string =>
+  `${toMarkdown(inlineText`${formatTitleWithLimits(column)}`)}<br><sub>${column.scopeLabel ?? 'canary · stable'}</sub>`;
+
+/** No values are recorded at full load. The report gives them with the reason. */
+const buildFullLoadCells = (rollout: Rollout, metrics: readonly MetricColumn[]): StepRow => {
+  const hasNoData = rollout.reason?.code === 'metric-no-data';
+  const name = formatMetricName(rollout.plan, rollout.reason?.metric ?? '');
+  return [
+    inlineText`${hasNoData ? '⚪' : '❌'}`,
+    boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`),
+    EMPTY_INLINE_TEXT,
+    ...metrics.map(() => EMPTY_INLINE_TEXT),
+    inlineText`${hasNoData ? 'too little data' : describeFailedStep(rollout, name)} at full load`,
+  ];
+};
+
+const buildWholeReleaseCells = ({ phase, record }: Rollout, metrics: readonly MetricColumn[]): StepRow => [
+  EMPTY_INLINE_TEXT,
+  boldText(
+    inlineText`${record.finishedAt === null || phase === 'left' || phase === 'progressing' ? 'So far' : 'Overall'}`,
+  ),
+  EMPTY_INLINE_TEXT,
+  ...metrics.map((column) => {
+    if (!hasReleaseFigure(column)) return EMPTY_INLINE_TEXT;
+    return inlineText`${formatFigures(column, column)}${column.period === undefined ? '' : ` (${column.period})`}`;
+  }),
+  EMPTY_INLINE_TEXT,
+];
 
 /** Full load is not a step, so the table would otherwise show only steps that passed. */
 const hasFailedAtFullLoad = ({ promotion, reason, record }: Rollout): boolean =>
@@ -103,8 +156,9 @@ const isStepUnanalysed = (rollout: Rollout, record: StepRecord): boolean =>
 const describeUnanalysedStep = ({ weight, verdict, metrics }: StepRecord): string =>
   (weight === 0 || metrics.length === 0) && verdict === 'passed' ? 'not analysed' : 'not analysed: too little data';
 
-/** Uses a non-breaking space, so that a number and its time unit stay on one line. */
-const withNonBreakingUnits = (markdown: string): string => markdown.replace(/(?<=\d) (?=m?s\b)/g, '\u00a0');
+/** Uses non-breaking spaces, so that a number stays on one line with its unit, its counts and the sign of a limit. */
+const withNonBreakingUnits = (markdown: string): string =>
+  markdown.replace(/(?<=\d) (?=(?:m?s|[KMG]iB)\b)|(?<=[≤≥]) |(?<=%) (?=\(\d)/g, '\u00a0');
 
 const describeRemainingSteps = ({ plan, record, phase, control: { skipsSteps } }: Rollout): InlineText => {
   const isAhead = !skipsSteps && ['preparing', 'progressing', 'left'].includes(phase);
@@ -134,9 +188,8 @@ const buildStartedStepCells = (
   return [
     inlineText`${isStepUnanalysed(rollout, record) ? '⚪' : getStepVerdictIcon(record, wait)}`,
     formatStepWeightCell(plannedStep, record),
-    record.observedShare === null ? EMPTY_INLINE_TEXT : inlineText`${formatWeight(record.observedShare)}`,
     duration === null ? EMPTY_INLINE_TEXT : inlineText`${duration}`,
-    ...metrics.map((spec) => formatMetricValuesCell(record.metrics.find(({ name }) => name === spec.name) ?? null)),
+    ...metrics.map((column) => formatStepMetricCell(rollout, column, findStepMetric(record, column.name))),
     isStepUnanalysed(rollout, record)
       ? inlineText`${describeUnanalysedStep(record)}${formatApproverSuffix(rollout, record, plannedStep)}`
       : formatStepVerdictCell(record, wait, formatApproverSuffix(rollout, record, plannedStep), rollout),
@@ -187,17 +240,21 @@ export const formatStepDuration = (
     : formatHoldDuration(durationMs);
 };
 
-const formatMetricValuesCell = (metric: StepMetric | null): InlineText => {
-  if (metric === null || (metric.canary === null && metric.stable === null)) return EMPTY_INLINE_TEXT;
-  return inlineText`${formatVersionMetricValue(metric, 'canary')} · ${formatVersionMetricValue(metric, 'stable')}`;
+const formatFigures = (
+  { scopeLabel }: MetricColumn,
+  { canary, stable }: VersionFigures,
+  isBold = false,
+): InlineText => {
+  const text = inlineText`${(scopeLabel ? stable : canary) ?? NO_FIGURE}`;
+  const first = isBold ? boldText(text) : text;
+  return scopeLabel || (canary ?? stable) === null ? first : inlineText`${first} · ${stable ?? NO_FIGURE}`;
 };
 
-/** Formats one version's failure ratio, or its measured value with the unit. Returns `–` if there is no value. */
-export const formatVersionMetricValue = (metric: StepMetric, version: 'canary' | 'stable'): string => {
-  const value = metric[version];
-  if (value === null) return '–';
-  return metric.requests === null ? formatMetricValue(value, metric.unit) : formatRatio(value);
-};
+/** A value is bold if it failed. With a `cause`, such as a hang, another check failed and the value may be fine. */
+const formatStepMetricCell = ({ reason }: Rollout, column: MetricColumn, metric: StepMetric | null): InlineText =>
+  metric === null
+    ? EMPTY_INLINE_TEXT
+    : formatFigures(column, column.formatStep(metric), metric.verdict === 'failed' && reason?.cause === undefined);
 
 /**
  * Names the person who approved a step, which is the sender of the `resume` command that was accepted during that step.

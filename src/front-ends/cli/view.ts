@@ -1,33 +1,39 @@
 // Renders the live view of one rollout.
 
-import { getMetricTitle } from '../../base/model/metric-label.ts';
+import { findQueryGate } from '../../base/model/metric-spec.ts';
 import type { RolloutEntry } from '../../base/model/outcome.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../base/model/rollout.ts';
 import { formatRate, formatWeight } from '../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../base/util/units.ts';
 import { hasStepEndedUnanalysed } from '../../core/rollout/status.ts';
-import { buildLatencyRows, buildLoadRows } from '../../report/comparison.ts';
+import {
+  buildLatencyRows,
+  buildLoadRows,
+  buildMetricColumn,
+  type ComparisonRow,
+  formatTitleWithLimits,
+  NO_FIGURE,
+} from '../../report/comparison.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { buildReportHeadline } from '../../report/headline.ts';
 import { toPlainText } from '../../report/inline.ts';
-import { formatMetricValue } from '../../report/numbers.ts';
 import { buildControlCommandHeadline, isRolloutOrphaned } from '../../report/overview.ts';
 import { markdownToPlainText } from '../../report/plain-text.ts';
 import { renderRolloutNameAndVersionsLine } from '../../report/sections.ts';
 import {
+  findMetric,
   findStepMetric,
   formatStepSuffix,
   getLatestStepRecord,
   getNewVersionShare,
-  listMetricColumns,
+  listMetricNames,
 } from '../../report/subject.ts';
-import { formatMetricColumnTitle, formatStepDuration } from '../../report/table.ts';
+import { formatStepDuration } from '../../report/table.ts';
 import type { Colorize, TerminalStyle } from './terminal.ts';
 
 const TRAFFIC_BAR_WIDTH = 30;
 const MAX_NAME_LENGTH = 40;
 const VERSIONS = ['canary', 'stable'] as const;
-const UNKNOWN_VALUE = '–';
 
 const formatTrafficBar = (rollout: Rollout, paint: Colorize): string => {
   const share = getNewVersionShare(rollout);
@@ -74,34 +80,35 @@ const VERDICT_LABELS: Readonly<Record<StepMetric['verdict'], readonly [TerminalS
   ignored: ['dim', 'not analysed'],
 };
 
-const formatMetricCell = (metric: StepMetric, version: VersionRole): string => {
-  const value = metric[version];
-  if (value === null) return UNKNOWN_VALUE;
-  const { failures, requests } = metric;
-  return failures === null || requests === null
-    ? formatMetricValue(value, metric.unit)
-    : formatRate(failures[version], requests[version]);
-};
+const toAllStepsCells = ({ title, canary, stable }: ComparisonRow): readonly string[] => [
+  `${toSafeSingleLine(title, MAX_NAME_LENGTH)}, all steps`,
+  canary ?? NO_FIGURE,
+  stable ?? NO_FIGURE,
+];
 
-/** A step has too few requests for a p99, so latency covers all steps. Other metrics show the latest step. */
+/** A step begins with too few requests for a p99, so a preset's latency covers all steps. Other metrics show the latest step. */
 const buildMetricRows = (rollout: Rollout, name: string): readonly TableRow[] => {
   const metric = findStepMetric(getLatestStepRecord(rollout), name);
   const note = metric === null ? undefined : VERDICT_LABELS[metric.verdict];
-  const spec = rollout.plan.metrics.find((candidate) => candidate.name === name);
-  const state = rollout.analysis.metrics.find((candidate) => candidate.name === name);
+  const { spec, state } = findMetric(rollout, name);
   const latencyRows = spec?.kind === 'latency' && state !== undefined ? buildLatencyRows(rollout, spec, state) : [];
   if (latencyRows.length > 0)
-    return latencyRows.map(({ title, canary, stable }, index) => ({
-      cells: [`${toSafeSingleLine(title, MAX_NAME_LENGTH)}, all steps`, canary, stable],
-      note: index === 0 ? note : undefined,
-    }));
-  const title =
-    metric?.canary == null ? getMetricTitle(rollout.plan.metrics, name) : formatMetricColumnTitle(rollout, name);
-  const isLatencyPending = spec?.kind === 'latency' && metric?.canary == null;
-  const values = VERSIONS.map((version) =>
-    metric === null || isLatencyPending ? UNKNOWN_VALUE : toSafeSingleLine(formatMetricCell(metric, version)),
-  );
-  return [{ cells: [toSafeSingleLine(title, MAX_NAME_LENGTH), ...values], note }];
+    return latencyRows.map((row, index) => ({ cells: toAllStepsCells(row), note: index === 0 ? note : undefined }));
+  const column = buildMetricColumn(rollout, name);
+  const title = toSafeSingleLine(formatTitleWithLimits(column), MAX_NAME_LENGTH);
+  const formatCell = (version: VersionRole): string => {
+    if (metric?.[version] == null) return NO_FIGURE;
+    const { failures, requests, latency } = metric;
+    if (failures && requests && !latency && !findQueryGate(spec))
+      return formatRate(failures[version], requests[version]);
+    return toSafeSingleLine(column.formatStep(metric)[version] ?? NO_FIGURE);
+  };
+  if (column.scopeLabel === undefined) return [{ cells: [title, ...VERSIONS.map(formatCell)], note }];
+  // A value that belongs to neither version stays out of both columns.
+  return [
+    { cells: [title, NO_FIGURE, NO_FIGURE], note },
+    { cells: [`  ${column.scopeLabel}: ${formatCell('stable')}`] },
+  ];
 };
 
 const buildPodRows = ({ observation, analysis: { pods } }: Rollout): readonly TableRow[] => {
@@ -110,9 +117,7 @@ const buildPodRows = ({ observation, analysis: { pods } }: Rollout): readonly Ta
   const readyRow: TableRow = {
     cells: [
       'Pods ready',
-      ...podStatuses.map((podStatus) =>
-        podStatus === null ? UNKNOWN_VALUE : `${podStatus.ready}/${podStatus.replicas}`,
-      ),
+      ...podStatuses.map((podStatus) => (podStatus === null ? NO_FIGURE : `${podStatus.ready}/${podStatus.replicas}`)),
     ],
     note: failure === undefined ? undefined : ['red', toSafeSingleLine(failure, MAX_NAME_LENGTH)],
   };
@@ -146,10 +151,8 @@ const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): read
   ...formatComparisonTable(
     getLatestStepRecord(rollout)?.endedAt == null ? 'THIS STEP' : 'LAST STEP',
     [
-      ...listMetricColumns(rollout).flatMap(({ name }) => buildMetricRows(rollout, name)),
-      ...buildLoadRows(rollout).map(({ title, canary, stable }) => ({
-        cells: [`${title}, all steps`, canary, stable],
-      })),
+      ...listMetricNames(rollout).flatMap((name) => buildMetricRows(rollout, name)),
+      ...buildLoadRows(rollout).map((row) => ({ cells: toAllStepsCells(row) })),
       ...buildPodRows(rollout),
     ],
     paint,

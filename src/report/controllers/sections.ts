@@ -10,7 +10,6 @@ import { updateRollout } from '../../base/model/update-rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { describeWaysToSendCommand, isShellSafeResourceName } from '../commands.ts';
-import { renderComparisonTable } from '../comparison.ts';
 import { renderMetricDetails } from '../details.ts';
 import { buildReportSection, type ReportSection } from '../document.ts';
 import { describeUserImpact } from '../harm.ts';
@@ -18,7 +17,7 @@ import { boldText, type InlineText, inlineCode, inlineMessage, inlineText, joinI
 import { formatUtcTimeToMinute } from '../numbers.ts';
 import { renderDryRunResults, renderRolloutNameAndVersionsLine } from '../sections.ts';
 import { formatMetricName } from '../subject.ts';
-import { renderStepTable } from '../table.ts';
+import { renderOtherFigures, renderStepTable } from '../table.ts';
 import { formatOldAndNewVersion } from '../versions.ts';
 
 const MAX_CHECKS_SHOWN = 30;
@@ -182,8 +181,7 @@ export const buildExternalControllerReportSections = (
       ...renderDryRunResults(rollout),
     ]),
     buildReportSection(null, [
-      rollout.plan.metrics.length === 0 ? null : renderComparisonTable(rollout),
-      hasSteps ? renderStepTable(displayedRollout, now, 'short') : null,
+      hasSteps ? renderStepTable(displayedRollout, now) : null,
       renderControllerChecksTable(rollout.controllerState?.status.checks ?? [], controller.title),
       renderControllerCommandsHint(rollout, controller),
     ]),
@@ -191,4 +189,7 @@ export const buildExternalControllerReportSections = (
 };
 
 export const buildExternalControllerAnalysisSection = (rollout: Rollout): ReportSection | null =>
-  buildReportSection(inlineText`Analysis details`, renderMetricDetails(rollout));
+  buildReportSection(
+    inlineText`Analysis details`,
+    rollout.plan.metrics.length === 0 ? [] : [renderOtherFigures(rollout), ...renderMetricDetails(rollout)],
+  );

@@ -7,7 +7,7 @@ import { isPromotedOrPassed } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { describeWaysToSendCommand } from '../commands.ts';
-import { listComparisonRows } from '../comparison.ts';
+import { describeComparisonRow, listComparisonRows } from '../comparison.ts';
 import { describeHaltedState } from '../halted.ts';
 import { describeUserImpact } from '../harm.ts';
 import { type InlineText, inlineCode, inlineLink, inlineMessage, inlineText, joinInline } from '../inline.ts';
@@ -17,7 +17,6 @@ import { describeDryRunRollbacks } from '../sections.ts';
 import { isTrafficConfirmedOnStable } from '../subject.ts';
 import { formatOldAndNewVersion, formatRollbackTarget } from '../versions.ts';
 
-/** A preset takes up to four rows, and two more are left for the user's own metrics. */
 const MAX_ROWS_SHOWN = 6;
 
 const withoutNullLines = (lines: readonly (InlineText | null)[]): readonly InlineText[] =>
@@ -26,10 +25,10 @@ const withoutNullLines = (lines: readonly (InlineText | null)[]): readonly Inlin
 const joinSentences = (parts: readonly (InlineText | null)[]): InlineText | null =>
   withoutNullLines(parts).length === 0 ? null : joinInline(withoutNullLines(parts), ' ');
 
-/** Gives the first rows of the report's table. */
+/** Gives the last row of the report's table. */
 const summariseMetricValues = (rollout: Rollout): InlineText | null => {
   const rows = listComparisonRows(rollout).slice(0, MAX_ROWS_SHOWN);
-  const texts = rows.map(({ title, canary, stable }) => inlineText`${title}: canary ${canary}, stable ${stable}`);
+  const texts = rows.map(describeComparisonRow);
   return texts.length === 0 ? null : inlineText`Over all steps · ${joinInline(texts, ' · ')}`;
 };
 
