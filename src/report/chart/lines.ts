@@ -40,7 +40,7 @@ export const buildWeightLines = (rollout: Rollout, axis: ChartTimeAxis): readonl
   });
   return DRAWING_ORDER.flatMap((version) =>
     canaryLines.map((points) => ({
-      version,
+      kind: version,
       points: points.map(
         ([x, weight]): ChartPoint => [x, (version === 'canary' ? weight : ALL_TRAFFIC - weight) / 100],
       ),
@@ -66,7 +66,7 @@ export const buildMetricLines = (
       points.push([axis.toX((from + to) / 2), value]);
       const next = shownSlots[index + 1];
       if (next !== undefined && next.from - to < slotMs / 2) continue;
-      lines.push({ version, points: [...points, [axis.toX(to), value]] });
+      lines.push({ kind: version, points: [...points, [axis.toX(to), value]] });
       points = [];
     }
   }

@@ -5,9 +5,12 @@ import { toMarkdownCodeBlock } from '../escape.ts';
 
 export type ChartPoint = readonly [x: number, y: number];
 
+/** `shared` is the one value of a query that is the same for both versions. */
+type LineKind = VersionRole | 'shared' | 'threshold';
+
 /** An unbroken line. A version has several if its data has gaps. */
 export interface ChartLine {
-  readonly version: VersionRole;
+  readonly kind: LineKind;
   readonly points: readonly ChartPoint[];
 }
 
@@ -20,14 +23,25 @@ export interface LineChart {
   readonly xTitle: string | null;
   /** Defaults to a round number from the highest value up. */
   readonly yMax?: number;
+  /** True for a success rate. On an axis from 0, its lines and its threshold could not be told apart. */
+  readonly isNear100Percent?: boolean;
 }
 
 /**
  * Orange and blue remain distinct with the common kinds of colour blindness, and have a contrast of over 3:1 on
  * GitHub's light and dark backgrounds. Mermaid 13 ignores `themeCSS` and so the dots, which leaves only the colours.
  */
-const LINE_COLOURS: Readonly<Record<VersionRole, string>> = { canary: '#dd7700', stable: '#1f6feb' };
-export const CHART_LEGEND = '🟧 canary (solid) · 🟦 stable (dotted)';
+const LINE_STYLES: Readonly<Record<LineKind, { colour: string; legend: string; css?: string }>> = {
+  canary: { colour: '#dd7700', legend: '🟧 canary (solid)' },
+  stable: { colour: '#1f6feb', legend: '🟦 stable (dotted)', css: 'stroke-width:4px;stroke-dasharray:4 4' },
+  shared: { colour: '#a371f7', legend: '🟪 not by version' },
+  threshold: { colour: '#e5484d', legend: '🟥 threshold (dashed)', css: 'stroke-width:1.5px;stroke-dasharray:12 6' },
+};
+
+export const listLegendEntries = (lines: readonly ChartLine[]): string[] =>
+  Object.entries(LINE_STYLES).flatMap(([kind, { legend }]) =>
+    lines.some((line) => line.kind === kind) ? [legend] : [],
+  );
 
 /** Mermaid cannot escape a quote in a title, and finds directives and entities anywhere in its source. */
 export const isSafeInChartTitle = (text: string): boolean =>
@@ -43,9 +57,12 @@ const roundUpAxisEnd = (value: number): number => {
   return magnitude * ([1, 1.6, 2, 3.5, 5, 8].find((factor) => factor * magnitude >= value) ?? 10);
 };
 
-const formatYRange = ({ lines, yMax }: LineChart): string => {
+const formatYRange = ({ lines, yMax, isNear100Percent }: LineChart): string => {
   const values = lines.flatMap(({ points }) => points.map(([, y]) => y));
   const [lowest, highest] = [Math.min(0, ...values), Math.max(0, ...values)];
+  const shortfall = 100 - Math.min(...values);
+  if (isNear100Percent && highest <= 100 && shortfall < 50)
+    return `${formatChartNumber(100 - roundUpAxisEnd(Math.max(0.1, 1.1 * shortfall)))} --> 100`;
   const top = yMax ?? (highest < 1e-6 ? 1 : roundUpAxisEnd(highest));
   return `${formatChartNumber(1.1 * lowest)} --> ${formatChartNumber(top)}`;
 };
@@ -53,13 +70,17 @@ const formatYRange = ({ lines, yMax }: LineChart): string => {
 /** The config names no theme, so that the reader's light or dark theme applies. */
 const buildChartConfig = ({ lines, xTitle }: LineChart): object => {
   const axis = { labelFontSize: 10, titleFontSize: 12, tickWidth: 1, axisLineWidth: 1 };
-  const plotColorPalette = lines.map(({ version }) => LINE_COLOURS[version]).join(',');
-  const stablePaths = lines.flatMap(({ version }, index) => (version === 'stable' ? [`.line-plot-${index} path`] : []));
+  const plotColorPalette = lines.map(({ kind }) => LINE_STYLES[kind].colour).join(',');
+  let themeCSS = '';
+  for (const [kind, { css }] of Object.entries(LINE_STYLES)) {
+    const paths = lines.flatMap((line, index) => (line.kind === kind ? [`.line-plot-${index} path`] : []));
+    if (css !== undefined && paths.length > 0) themeCSS += `${paths.join(',')}{${css}}`;
+  }
   const height = xTitle === null ? 180 : 204;
   return {
     xyChart: { width: 800, height, titleFontSize: 13, titlePadding: 4, xAxis: axis, yAxis: axis },
     themeVariables: { xyChart: { backgroundColor: 'transparent', plotColorPalette } },
-    ...(stablePaths.length > 0 && { themeCSS: `${stablePaths.join(',')}{stroke-width:4px;stroke-dasharray:4 4}` }),
+    ...(themeCSS !== '' && { themeCSS }),
   };
 };
 

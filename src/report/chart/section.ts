@@ -3,15 +3,24 @@
 import type { MetricState } from '../../base/model/metric.ts';
 import { getMetricLabel, isOnlyPresetMetricOfKind } from '../../base/model/metric-label.ts';
 import type { LatencySpec, MetricSpec } from '../../base/model/metric-spec.ts';
+import type { QueryGate, ValueUnit } from '../../base/model/query-gate.ts';
+import { getQueryScope } from '../../base/model/query-value.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { TimelineSlot } from '../../base/model/timeline.ts';
 import { formatNumber, formatTime } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { getMsPerHistogramUnit } from '../../core/analysis/figures.ts';
+import { SCOPE_LABELS } from '../comparison.ts';
 import type { ReportSection } from '../document.ts';
 import type { InlineText } from '../inline.ts';
 import { buildMetricLines, buildWeightLines } from './lines.ts';
-import { CHART_LEGEND, isSafeInChartTitle, type LineChart, renderMermaidChart } from './mermaid.ts';
+import {
+  type ChartLine,
+  isSafeInChartTitle,
+  type LineChart,
+  listLegendEntries,
+  renderMermaidChart,
+} from './mermaid.ts';
 import { buildChartTimeAxis, type ChartTimeAxis } from './time-axis.ts';
 
 const MIN_METRIC_CHARTS = 2;
@@ -19,9 +28,12 @@ const MIN_METRIC_CHARTS = 2;
 interface Quantity {
   readonly label: string;
   readonly getValue: (slot: TimelineSlot) => number;
+  /** The thresholds in the chart's unit. Null stands for one that is not set. */
+  readonly thresholds?: readonly (number | null)[];
+  readonly isNear100Percent?: boolean;
 }
 
-interface MetricChart extends Pick<LineChart, 'title' | 'lines'> {
+interface MetricChart extends Pick<LineChart, 'title' | 'lines' | 'isNear100Percent'> {
   readonly spec: MetricSpec;
 }
 
@@ -30,12 +42,21 @@ const computeFailurePercent = ({ failures, count }: TimelineSlot): number => 100
 const toSafeUnit = (unit: string | null): string => (unit !== null && isSafeInChartTitle(unit) ? unit : '');
 const formatUnitSuffix = (unit: string): string => (unit === '' ? '' : ` (${unit})`);
 
-/** The mean is preferred, because it is exact even if every request falls into the histogram's first bucket. */
+const buildShareQuantity = (label: string, ceiling: number | null): Quantity => ({
+  label: `${label} (%)`,
+  getValue: computeFailurePercent,
+  thresholds: [ceiling === null ? null : 100 * ceiling],
+});
+
+/**
+ * The mean is preferred, because it is exact even if every request falls into the histogram's first bucket. A ceiling
+ * limits the share of slow requests, so that share is drawn with it.
+ */
 const selectLatencyQuantity = (spec: LatencySpec, { streams, timeline }: MetricState): Quantity => {
   const bound = streams[0]?.latencyBound ?? null;
   const unit = toSafeUnit(spec.unit);
-  if (bound !== null && !timeline?.slots.canary.some(({ sum }) => sum > 0))
-    return { label: `Requests slower than ${formatNumber(bound, unit)} (%)`, getValue: computeFailurePercent };
+  if (bound !== null && (spec.ceiling !== null || !timeline?.slots.canary.some(({ sum }) => sum > 0)))
+    return buildShareQuantity(`Requests slower than ${formatNumber(bound, unit)}`, spec.ceiling);
   const unitMs = getMsPerHistogramUnit(spec);
   return {
     label: `Mean latency${formatUnitSuffix(unitMs === null ? unit : 'ms')}`,
@@ -43,23 +64,50 @@ const selectLatencyQuantity = (spec: LatencySpec, { streams, timeline }: MetricS
   };
 };
 
-const selectQuantity = (spec: MetricSpec, state: MetricState): Quantity => {
-  if (spec.kind === 'counted') return { label: 'Error rate (%)', getValue: computeFailurePercent };
-  if (spec.kind === 'latency') return selectLatencyQuantity(spec, state);
-  return { label: `Value${formatUnitSuffix(toSafeUnit(spec.unit))}`, getValue: ({ sum, count }) => sum / count };
+const CHART_UNITS: Readonly<Record<ValueUnit, readonly [unit: string, factor: number]>> = {
+  ratio: ['%', 100],
+  percent: ['%', 1],
+  seconds: ['ms', 1_000],
+  milliseconds: ['ms', 1],
+  bytes: ['MiB', 2 ** -20],
+  cores: ['cores', 1],
+};
+
+const buildQueryQuantity = ({ valueUnit, unit, min, max, flaw }: QueryGate, name: string): Quantity => {
+  const [chartUnit, factor] = valueUnit === undefined ? [toSafeUnit(unit), 1] : CHART_UNITS[valueUnit];
+  return {
+    label: `${name}${formatUnitSuffix(chartUnit)}`,
+    getValue: ({ sum, count }) => (factor * sum) / count,
+    // A threshold that cannot be reached would flatten the other lines.
+    thresholds: flaw?.kind === 'cannot-fail' ? [] : [min, max].map((limit) => (limit === null ? null : factor * limit)),
+    isNear100Percent: chartUnit === '%' && min !== null,
+  };
+};
+
+const selectQuantity = (specs: readonly MetricSpec[], spec: MetricSpec, state: MetricState): Quantity => {
+  const label = getMetricLabel(specs, spec.name);
+  const name = isSafeInChartTitle(label) ? label : `metric ${specs.indexOf(spec) + 1}`;
+  if (spec.kind === 'measured') return buildQueryQuantity(spec, name);
+  if (spec.gate !== undefined) return buildQueryQuantity(spec.gate, name);
+  const quantity =
+    spec.kind === 'latency' ? selectLatencyQuantity(spec, state) : buildShareQuantity('Error rate', spec.ceiling);
+  return isOnlyPresetMetricOfKind(specs, spec.name) ? quantity : { ...quantity, label: `${quantity.label} · ${name}` };
 };
 
 const listMetricCharts = ({ plan, analysis }: Rollout, axis: ChartTimeAxis): readonly MetricChart[] => {
   const charts: MetricChart[] = [];
-  for (const [index, spec] of plan.metrics.entries()) {
+  for (const spec of plan.metrics) {
     const state = analysis.metrics.find(({ name }) => name === spec.name);
     if (state?.timeline === undefined) continue;
-    const { label, getValue } = selectQuantity(spec, state);
-    const lines = buildMetricLines(state.timeline, axis, getValue);
-    const name = getMetricLabel(plan.metrics, spec.name);
-    const suffix = ` · ${isSafeInChartTitle(name) ? name : `metric ${index + 1}`}`;
-    const title = isOnlyPresetMetricOfKind(plan.metrics, spec.name) ? label : `${label}${suffix}`;
-    if (lines.length > 0) charts.push({ spec, title, lines });
+    const { label, getValue, thresholds = [], isNear100Percent = false } = selectQuantity(plan.metrics, spec, state);
+    const scopeLabel = SCOPE_LABELS[getQueryScope(spec, state)];
+    const lines = buildMetricLines(state.timeline, axis, getValue).map(
+      (line): ChartLine => (scopeLabel ? { ...line, kind: 'shared' } : line),
+    );
+    if (lines.length === 0) continue;
+    for (const y of thresholds)
+      if (y !== null) lines.push({ kind: 'threshold', points: [axis.from, axis.to].map((at) => [axis.toX(at), y]) });
+    charts.push({ spec, title: scopeLabel ? `${label} · ${scopeLabel}` : label, lines, isNear100Percent });
   }
   return charts;
 };
@@ -77,8 +125,12 @@ const selectMainCharts = ({ reason }: Rollout, charts: readonly MetricChart[]): 
   return charts.filter((chart) => selected.has(chart));
 };
 
-const formatChartCaption = ({ promotion: { committedAt } }: Rollout, axis: ChartTimeAxis): string => {
-  const parts = [CHART_LEGEND, 'no line means no data'];
+const formatChartCaption = (
+  { promotion: { committedAt } }: Rollout,
+  axis: ChartTimeAxis,
+  lines: readonly ChartLine[],
+): string => {
+  const parts = [...listLegendEntries(lines), 'no line means no data'];
   if (committedAt === axis.to) parts.push('shown until the promotion began');
   else if (committedAt !== null) parts.push(`the promotion began at ${formatTime(committedAt)}`);
   return parts.join(' · ');
@@ -96,5 +148,6 @@ export const buildChartSection = (rollout: Rollout, now: Ms, title: InlineText |
   const blocks = charts.map((chart, index) =>
     renderMermaidChart({ ...chart, xMax: axis.toX(axis.to), xTitle: index === charts.length - 1 ? axis.title : null }),
   );
-  return { title, body: [formatChartCaption(rollout, axis), ...blocks].join('\n\n'), isChart: true };
+  const lines = charts.flatMap((chart) => chart.lines);
+  return { title, body: [formatChartCaption(rollout, axis, lines), ...blocks].join('\n\n'), isChart: true };
 };
