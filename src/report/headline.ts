@@ -20,11 +20,13 @@ import { canAnalyseRequests, findCanaryStartError, formatAllTrafficPhrase } from
 import { formatTruncatedNameList } from './clusters.ts';
 import { describeControllerStatus } from './controllers/describe.ts';
 import { truncateWithEllipsis } from './escape.ts';
+import { describeThresholdFailure, describeWeakGates } from './gates.ts';
 import {
   type InlineText,
   inlineCode,
   inlineMessage,
   inlineText,
+  joinInline,
   linkWorkflowRuns,
   toHeadlineClause,
   toMarkdown,
@@ -83,10 +85,11 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
   const cause =
     isWorkflowMetric || reason === null ? workflowMetricCause : inlineText`: ${toHeadlineClause(reason.text, now)}`;
   const stepText = controllerState?.status.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
-  const statusText = inlineText`${inlineMessage(describeControllerStatus(rollout))}${stepText}`;
+  const weakGates = formatWarningsSuffix(describeWeakGates(plan, rollout));
+  const statusText = inlineText`${inlineMessage(describeControllerStatus(rollout))}${stepText}${weakGates}`;
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${name}: ${newVersion} promoted by ${title}${controllerState?.wasRecentlyPolled === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
+      return inlineText`🟢 ${name}: ${newVersion} promoted by ${title}${controllerState?.wasRecentlyPolled === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}${weakGates}`;
     case 'rolled-back':
       if (reason?.code === 'superseded')
         return inlineText`⏹️ ${name}: ${newVersion} superseded${describeFinalWeightAndDuration(rollout, now)}${cause}`;
@@ -204,7 +207,8 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   if (outage !== null) return inlineText`🟠 ${deployment}: ${outage} · ${formatStepPosition(rollout)}`;
   const wait = findMostUrgentWait(rollout.control.waits);
   const weight = rollout.traffic.verified?.canary ?? 0;
-  if (wait !== null) return inlineText`🟠 ${deployment}: ${describeHoldReason(rollout, wait, weight, now)}`;
+  if (wait !== null)
+    return inlineText`🟠 ${deployment}: ${describeHoldReason(rollout, wait, weight, now)}${formatConcernsSuffix(listMembers(rollout))}`;
   if (rollout.control.isSampleOnly)
     return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${newVersion}, paused; checking its metrics once`;
   if (isCountingMatchStep(rollout))
@@ -282,7 +286,7 @@ const buildRolledBackHeadline = (rollout: Rollout, at: InlineText, now: Ms): Inl
   const outage = summariseStableOutage(rollout);
   const impact = outage === null ? inlineText`` : inlineText` · ${outage}`;
   if (!wasRolloutAborted(rollout))
-    return inlineText`🔴 ${release} rolled back ${at}${formatReasonSuffix(rollout, now)}${impact}`;
+    return inlineText`🔴 ${release} rolled back ${at}${formatReasonSuffix(rollout, now)}${impact}${formatFailedGateSuffix(rollout)}`;
   const traffic =
     outage === null && isTrafficConfirmedOnStable(rollout)
       ? inlineText` · all traffic is on ${formatRollbackTarget(rollout)}`
@@ -294,7 +298,7 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
-  const caveats = `${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout) || formatLogsOnlySuffix(rollout)}${formatConcernsSuffix(listMembers(rollout))}`;
+  const caveats = inlineText`${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout) || formatLogsOnlySuffix(rollout)}${formatConcernsSuffix(listMembers(rollout))}`;
   switch (rollout.phase) {
     case 'promoted':
       return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${caveats}`;
@@ -343,13 +347,25 @@ const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
   'stable-slow': 'the updated stable was slow',
 };
 
-export const formatConcernsSuffix = (members: readonly Rollout[]): string => {
-  const texts = members.flatMap((member) =>
-    (member.analysis.concerns ?? [])
-      .filter(({ kind }) => kind !== 'weak-evidence' || formatNotAnalysedSuffix(member) === '')
-      .map(({ kind }) => CONCERN_TEXTS[kind]),
+const formatWarningsSuffix = (clauses: readonly InlineText[]): InlineText => {
+  const distinct = [...new Map(clauses.map((clause) => [toPlainText(clause), clause])).values()];
+  return distinct.length === 0 ? inlineText`` : inlineText` · ⚠️ ${joinInline(distinct, '; ')}`;
+};
+
+export const formatConcernsSuffix = (members: readonly Rollout[]): InlineText =>
+  formatWarningsSuffix(
+    members.flatMap((member) => [
+      ...(member.analysis.concerns ?? [])
+        .filter(({ kind }) => kind !== 'weak-evidence' || formatNotAnalysedSuffix(member) === '')
+        .map(({ kind }) => inlineText`${CONCERN_TEXTS[kind]}`),
+      ...describeWeakGates(member.plan, member),
+    ]),
   );
-  return texts.length === 0 ? '' : ` · ⚠️ ${[...new Set(texts)].join(', ')}`;
+
+/** After a rollback, only a weakness of the metric that caused it matters. */
+const formatFailedGateSuffix = (rollout: Rollout): InlineText => {
+  const metrics = rollout.plan.metrics.filter(({ name }) => name === rollout.reason?.metric);
+  return formatWarningsSuffix(describeWeakGates({ ...rollout.plan, metrics }, rollout));
 };
 
 const formatSkippedStepsSuffix = (rollout: Rollout): string => {
@@ -373,7 +389,7 @@ const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
     const waitText = isStableOnNewVersion(rollout)
       ? resume
       : inlineText`waiting for your deploy step to update stable${until}`;
-    return inlineText`🟠 ${deployment}: ${describeTrafficSplit(rollout)} · ${waitText}`;
+    return inlineText`🟠 ${deployment}: ${describeTrafficSplit(rollout)}${formatConcernsSuffix(listMembers(rollout))} · ${waitText}`;
   }
   const weight = getNewVersionWeight(rollout);
   const at = weight === null ? inlineText`` : inlineText` at ${formatWeight(weight)}`;
@@ -473,23 +489,23 @@ const CAUSE_TEXTS: Readonly<Record<PresetFailureCause, string>> = {
  * Describes a failed metric for the headline. The wording depends on its kind, because slow requests and threshold
  * breaches are not errors.
  */
-const describeFailedMetric = (
-  { plan, analysis: { pods } }: Rollout,
-  name: string,
-  cause?: PresetFailureCause,
-): InlineText => {
+const describeFailedMetric = (rollout: Rollout, name: string, cause?: PresetFailureCause): InlineText => {
+  const { plan } = rollout;
+  const { pods } = rollout.analysis;
   const kind = plan.metrics.find((spec) => spec.name === name)?.kind;
   const hasCrashed = pods !== undefined && pods.canary.restarts >= Math.max(1, pods.canary.readinessFailures);
   if (kind === undefined && name === PODS_METRIC_NAME)
     return hasCrashed ? inlineText`its pods keep crashing` : inlineText`its pods keep failing their probes`;
   if (kind === undefined && name === LOGS_METRIC_NAME) return inlineText`it logs more errors than stable`;
-  if (kind === undefined || kind === 'measured')
-    return describeLoadFailure(name) ?? inlineText`${inlineCode(name)} is outside its threshold`;
+  if (kind === undefined) return describeLoadFailure(name) ?? inlineText`${inlineCode(name)} is outside its threshold`;
+  const restartNote = hasCrashed && pods.stable.restarts === 0 ? ', and a canary pod restarted' : '';
+  const thresholdFailure = cause === undefined ? describeThresholdFailure(rollout, name) : null;
+  if (thresholdFailure !== null) return inlineText`${thresholdFailure}${restartNote}`;
 
   let symptom = kind === 'latency' ? 'latency too high' : 'error rate too high';
   if (cause !== undefined) symptom = CAUSE_TEXTS[cause];
   const source = isOnlyPresetMetricOfKind(plan.metrics, name)
     ? ''
     : inlineText` (${inlineCode(getMetricEntryName(name))})`;
-  return inlineText`${symptom}${source}${hasCrashed && pods.stable.restarts === 0 ? ', and a canary pod restarted' : ''}`;
+  return inlineText`${symptom}${source}${restartNote}`;
 };

@@ -5,7 +5,8 @@ import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
 import type { PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import { formatDuration } from '../base/util/format.ts';
 import { findForecastBlindSpot, getShownForecast, hasBacktestFailed } from './forecast.ts';
-import { type InlineText, inlineText } from './inline.ts';
+import { describeWeakGates } from './gates.ts';
+import { type InlineText, inlineText, joinInline } from './inline.ts';
 import { mergeRepeatedFindings } from './rejected.ts';
 import { formatSubjectName } from './subject.ts';
 import { formatOldAndNewVersion } from './versions.ts';
@@ -30,15 +31,22 @@ const findBlindSpot = (details: PlanDetails): string | null => {
   return findForecastBlindSpot(plan, getShownForecast(details));
 };
 
-/** Returns the plan's most important warning as a clause for the headline, or null if there is none. */
-const findMainPlanWarning = (details: PlanDetails): string | null => {
+const describeWeaknesses = (details: PlanDetails): InlineText | null => {
+  const clauses = [...describeWeakGates(details.plan)];
   const blindSpot = findBlindSpot(details);
-  if (blindSpot !== null) return `but ${blindSpot}`;
-  if (hasBacktestFailed(details.forecast)) return 'but the backtest shows too many false positives';
+  if (blindSpot !== null) clauses.push(inlineText`${blindSpot}`);
+  return clauses.length === 0 ? null : joinInline(clauses, '; ');
+};
+
+/** Returns the plan's most important warning as a clause for the headline, or null if there is none. */
+const findMainPlanWarning = (details: PlanDetails): InlineText | null => {
+  const weaknesses = describeWeaknesses(details);
+  if (weaknesses !== null) return inlineText`but ${weaknesses}`;
+  if (hasBacktestFailed(details.forecast)) return inlineText`but the backtest shows too many false positives`;
   const findings = details.findings.filter(({ severity }) => severity === 'warning');
   const count = mergeRepeatedFindings(findings).length;
   if (count === 0) return null;
-  return count === 1 ? 'with 1 warning' : `with ${count} warnings`;
+  return inlineText`with ${count} ${count === 1 ? 'warning' : 'warnings'}`;
 };
 
 const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
@@ -74,12 +82,12 @@ export const buildPlanHeadline = ({ details }: RunOutcome & { readonly kind: 'pl
   const risk = findPredictedRollback(details);
   if (risk?.isCertain) return inlineText`⚠️ ${subject}: the release would be rolled back: ${RISK_TEXTS[risk.cause]}`;
   if (risk !== null) {
-    const blindSpot = findBlindSpot(details);
-    const suffix = blindSpot === null ? '' : ` · ${blindSpot}`;
+    const weaknesses = describeWeaknesses(details);
+    const suffix = weaknesses === null ? '' : inlineText` · ${weaknesses}`;
     return inlineText`⚠️ ${subject}: the release may be rolled back: ${RISK_TEXTS[risk.cause]}${suffix}`;
   }
   const warning = findMainPlanWarning(details);
-  const [icon, warningSuffix] = warning === null ? ['🟢', ''] : ['⚠️', `, ${warning}`];
+  const [icon, warningSuffix] = warning === null ? ['🟢', ''] : ['⚠️', inlineText`, ${warning}`];
   const steps = plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
   return inlineText`${icon} ${subject} passed pre-flight${warningSuffix} · ${steps}, at least ${formatDuration(minDurationMs)}`;
 };
@@ -88,6 +96,6 @@ export const buildPlanHeadline = ({ details }: RunOutcome & { readonly kind: 'pl
 export const selectRiskiestPlan = (details: PlanDetails): PlanDetails => {
   const { members = [], minDurationMs } = details;
   const member =
-    members.find(findPredictedRollback) ?? members.find(findBlindSpot) ?? members.find(findMainPlanWarning);
+    members.find(findPredictedRollback) ?? members.find(describeWeaknesses) ?? members.find(findMainPlanWarning);
   return member === undefined ? details : { ...member, members, minDurationMs };
 };

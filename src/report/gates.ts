@@ -1,0 +1,70 @@
+// Reports a `query` metric that failed, or that could not stop a bad version as it is written.
+
+import type { MetricState } from '../base/model/metric.ts';
+import { findQueryGate, isComparedWithStable, type MetricSpec } from '../base/model/metric-spec.ts';
+import type { Plan } from '../base/model/plan.ts';
+import { formatQueryValue, getQueryScope } from '../base/model/query-value.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { buildReportSection, type ReportSection } from './document.ts';
+import { toMarkdownCodeBlock } from './escape.ts';
+import { type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
+import { findMetric, findStepMetric, getLatestStepRecord } from './subject.ts';
+
+const FLAW_TEXTS = { 'cannot-fail': 'cannot fail', 'reads-only-stable': 'reads only stable' } as const;
+
+const findGateWeakness = (spec: MetricSpec, measuredState: MetricState | undefined): string | null => {
+  const flaw = findQueryGate(spec)?.flaw;
+  if (flaw !== undefined) return FLAW_TEXTS[flaw.kind];
+  const scope = measuredState && getQueryScope(spec, measuredState);
+  if (scope === 'without-canary') return 'does not read the canary';
+  return scope === 'unknown' ? 'is the same for both versions' : null;
+};
+
+/** Returns clauses for the headline. A plan has no `rollout`. */
+export const describeWeakGates = (
+  { metrics, analysis }: Pick<Plan, 'metrics' | 'analysis'>,
+  rollout?: Rollout,
+): readonly InlineText[] => {
+  if (analysis.mode === 'dry-run') return [];
+  const compared: InlineText[] = [];
+  const clauses: InlineText[] = [];
+  for (const spec of metrics.filter(({ dryRun }) => !dryRun)) {
+    const isMeasured = rollout?.record.steps.some((step) => findStepMetric(step, spec.name)?.stable != null);
+    const weakness = findGateWeakness(spec, rollout && isMeasured ? findMetric(rollout, spec.name).state : undefined);
+    if (weakness !== null)
+      (isComparedWithStable(spec) ? compared : clauses).push(inlineText`${inlineCode(spec.name)} ${weakness}`);
+  }
+  const verb = rollout?.record.finishedAt == null ? 'are' : 'were';
+  if (compared.length > 0)
+    clauses.push(inlineText`${joinInline(compared, ' and ')}, so canary and stable ${verb} compared`);
+  return clauses;
+};
+
+export const buildGateCorrectionsSection = (members: readonly { readonly plan: Plan }[]): ReportSection | null => {
+  const blocks = new Set<string>();
+  for (const spec of members.flatMap(({ plan }) => plan.metrics)) {
+    const flaw = findQueryGate(spec)?.flaw;
+    if (flaw?.correction == null) continue;
+    const advice = inlineText`To fix ${inlineCode(spec.name)}, set this in its entry of ${inlineCode('metrics')}:`;
+    blocks.add(`${toMarkdown(advice)}\n\n${toMarkdownCodeBlock(flaw.correction, 'yaml')}`);
+  }
+  return buildReportSection(null, [...blocks]);
+};
+
+/** Returns a clause for the headline, or null if the metric has no thresholds or failed its comparison with stable. */
+export const describeThresholdFailure = (rollout: Rollout, name: string): InlineText | null => {
+  const { spec, state } = findMetric(rollout, name);
+  const gate = findQueryGate(spec);
+  if (spec === undefined || gate === null) return null;
+  const step = findStepMetric(getLatestStepRecord(rollout), name);
+  // After a failure at full load, the last step has the values with which it passed.
+  const failed = step?.verdict === 'failed' ? step : null;
+  const evidenceScore = failed === null ? state?.verdict.evidenceScore : failed.odds;
+  if (isComparedWithStable(spec) && (evidenceScore != null || gate.flaw?.kind === 'cannot-fail')) return null;
+
+  const value = failed?.[getQueryScope(spec, state) === 'per-version' ? 'canary' : 'stable'] ?? Number.NaN;
+  const limit = Math.min(gate.max ?? Infinity, Math.max(gate.min ?? -Infinity, value));
+  const [valueText, limitText] = [formatQueryValue(gate, value), formatQueryValue(gate, limit)];
+  if (valueText === limitText) return inlineText`${inlineCode(name)} is outside its threshold`;
+  return inlineText`${inlineCode(name)} is ${valueText}, ${value > limit ? 'above' : 'below'} its threshold of ${limitText}`;
+};
