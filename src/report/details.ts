@@ -7,8 +7,11 @@ import { formatObjectRef } from '../base/kube/refs.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
+import { findQueryGate, isComparedWithStable } from '../base/model/metric-spec.ts';
 import type { PodNote } from '../base/model/outcome.ts';
 import type { PlannedAnalysis } from '../base/model/plan.ts';
+import type { QueryGate } from '../base/model/query-gate.ts';
+import { formatQueryValue } from '../base/model/query-value.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import { formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
@@ -138,19 +141,32 @@ const describeMetricSettings = (spec: MetricSpec, analysis: PlannedAnalysis): In
   const dryRunNote =
     spec.dryRun || analysis.mode === 'dry-run' ? inlineText` Dry run: it cannot trigger a rollback.` : inlineText``;
   const noData = inlineText`. Missing data: ${inlineCode(`on-no-data: ${spec.onNoData}`)}.`;
-  if (spec.kind !== 'measured')
-    return inlineText`${describeSequentialTestSettings(spec, analysis)}${noData}${dryRunNote}`;
-  const formatValue = (value: number): string => formatNumber(value, spec.unit ?? '');
+  const gate = findQueryGate(spec);
+  const parts: InlineText[] = [];
+  if (gate !== null) {
+    const source =
+      spec.kind === 'measured'
+        ? `measured every ${formatDuration(gate.intervalMs)}`
+        : "computed from the query's counters";
+    parts.push(describeThresholds(gate, source));
+  }
+  if (spec.kind !== 'measured' && isComparedWithStable(spec))
+    parts.push(describeSequentialTestSettings(spec, analysis));
+  return inlineText`${joinInline(parts, '. In addition, ')}${noData}${dryRunNote}`;
+};
+
+const describeThresholds = (gate: QueryGate, source: string): InlineText => {
+  const formatValue = (value: number): string => formatQueryValue(gate, value);
   const limits: string[] = [];
-  if (spec.min !== null) limits.push(`at least ${formatValue(spec.min)}`);
-  if (spec.max !== null) limits.push(`at most ${formatValue(spec.max)}`);
-  if (spec.maxIncrease !== null) limits.push(`at most ${formatNumber(spec.maxIncrease * 100, '%')} above stable`);
-  if (spec.maxDecrease !== undefined) limits.push(`at most ${formatNumber(spec.maxDecrease * 100, '%')} below stable`);
+  if (gate.min !== null) limits.push(`at least ${formatValue(gate.min)}`);
+  if (gate.max !== null) limits.push(`at most ${formatValue(gate.max)}`);
+  if (gate.maxIncrease !== null) limits.push(`at most ${formatNumber(gate.maxIncrease * 100, '%')} above stable`);
+  if (gate.maxDecrease !== undefined) limits.push(`at most ${formatNumber(gate.maxDecrease * 100, '%')} below stable`);
   const toleranceText =
-    spec.failedChecks === null
-      ? `${spec.failureLimit} failed measurements tolerated`
-      : `rolled back at failed check ${spec.failedChecks}`;
-  return inlineText`${limits.join(', ')}, measured every ${formatDuration(spec.intervalMs)}, ${toleranceText}${noData}${dryRunNote}`;
+    gate.failedChecks === null
+      ? `${gate.failureLimit} failed measurements tolerated`
+      : `rolled back at failed check ${gate.failedChecks}`;
+  return inlineText`${limits.join(', ')}, ${source}, ${toleranceText}`;
 };
 
 /**

@@ -11,6 +11,7 @@ import type {
   TotalFailureCost,
 } from '../base/model/forecast.ts';
 import { getMetricEntryName, getMetricTitle } from '../base/model/metric-label.ts';
+import { isComparedWithStable } from '../base/model/metric-spec.ts';
 import type { PlanDetails } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
@@ -43,7 +44,7 @@ export const hasBacktestFailed = (forecast: Forecast | null): boolean =>
 /** Lists the metrics that can roll back a failing canary. Latency metrics cannot, because errors may be fast. */
 const listErrorRateForecasts = ({ metrics, analysis }: Plan, forecast: Forecast | null): readonly MetricForecast[] => {
   if (forecast === null || analysis.mode === 'dry-run') return [];
-  const names = metrics.filter(({ kind }) => kind === 'counted').map(({ name }) => name);
+  const names = metrics.filter((spec) => spec.kind === 'counted' && isComparedWithStable(spec)).map(({ name }) => name);
   return forecast.metrics.filter(({ name, dryRun }) => !dryRun && names.includes(name));
 };
 

@@ -1,5 +1,6 @@
 import { markdownTable } from 'markdown-table';
-import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../base/model/metric-spec.ts';
+import type { CountedSpec, LatencySpec, MetricSpec } from '../base/model/metric-spec.ts';
+import { isComparedWithStable } from '../base/model/metric-spec.ts';
 import type { PeakResources, PlanDetails } from '../base/model/outcome.ts';
 import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
@@ -10,6 +11,8 @@ import {
   getStepBucketWaitMs,
   getTotalBucketWaitMs,
 } from '../base/model/provider-delay.ts';
+import type { QueryGate } from '../base/model/query-gate.ts';
+import { formatQueryValue } from '../base/model/query-value.ts';
 import { doesHelmRunLast, isStableUpdatedInPlace } from '../base/model/serving.ts';
 import type { Target } from '../base/model/target.ts';
 import { endsAtVerdict } from '../base/model/until-verdict.ts';
@@ -46,7 +49,7 @@ const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
   const blocks: string[] = [];
   const remainingPlaceholders = new Set<string>();
   for (const metric of metrics) {
-    const limits = metric.kind === 'measured' ? describeThresholdLimits(metric) : describeComparisonLimits(metric);
+    const limits = describeLimits(metric);
     if (metric.dryRun || analysis.mode === 'dry-run') limits.push(inlineText`dry run`);
     const queries = formatMetricQueries(metric, target);
     blocks.push(
@@ -73,18 +76,27 @@ const formatExactPercent = (ratio: number): string => `${roundOffFloatError(100 
 /**
  * Describes a metric's thresholds. They are not rounded, so that the plan shows exactly the numbers that are compared.
  */
-const describeThresholdLimits = (metric: MeasuredSpec): InlineText[] => {
-  const { min, max, maxIncrease, maxDecrease, thresholdsWithUnits } = metric;
+const describeThresholdLimits = (gate: QueryGate): InlineText[] => {
+  const { min, max, maxIncrease, maxDecrease, thresholdsWithUnits } = gate;
   const formatLimit = (key: 'min' | 'max', value: number): InlineText => {
     const writtenText = thresholdsWithUnits?.[key];
-    if (writtenText === undefined) return inlineText`${value}`;
-    return inlineText`${value} (${inlineCode(`${key}: ${writtenText}`)})`;
+    const text = formatQueryValue(gate, value);
+    if (writtenText !== undefined) return inlineText`${value} (${inlineCode(`${key}: ${writtenText}`)})`;
+    return (gate.valueUnit ?? gate.unit) === null ? inlineText`${value}` : inlineText`${value} (${text})`;
   };
   const limits: InlineText[] = [];
   if (min !== null) limits.push(inlineText`at least ${formatLimit('min', min)}`);
   if (max !== null) limits.push(inlineText`at most ${formatLimit('max', max)}`);
   if (maxIncrease !== null) limits.push(inlineText`at most ${formatExactPercent(maxIncrease)} above stable`);
   if (maxDecrease !== undefined) limits.push(inlineText`at most ${formatExactPercent(maxDecrease)} below stable`);
+  return limits;
+};
+
+const describeLimits = (metric: MetricSpec): InlineText[] => {
+  if (metric.kind === 'measured') return describeThresholdLimits(metric);
+  if (metric.gate === undefined) return describeComparisonLimits(metric);
+  const limits = [...describeThresholdLimits(metric.gate), inlineText`computed from the query's counters`];
+  if (isComparedWithStable(metric)) limits.push(inlineText`also compared with stable`);
   return limits;
 };
 

@@ -1,6 +1,7 @@
 // Renders a metric's queries so that they can be pasted into Prometheus.
 
 import type { LatencySpec, MetricSpec } from '../base/model/metric-spec.ts';
+import { findQueryGate } from '../base/model/metric-spec.ts';
 import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
 import { bindPlaceholders } from '../base/model/placeholders.ts';
 import type { Target } from '../base/model/target.ts';
@@ -47,6 +48,7 @@ export const isPromqlMetric = ({ provider, metricEndpoint }: MetricSpec): boolea
 /** Returns a metric's queries as they are configured, keyed by their config key. */
 export const getConfiguredQueries = (metric: MetricSpec, version: VersionRole): Readonly<Record<string, string>> => {
   if (metric.kind === 'measured') return { query: metric.query };
+  if (metric.gate !== undefined) return { query: metric.gate.query };
   if (metric.kind === 'latency')
     return { histogram: (version === 'canary' && metric.canaryHistogram) || metric.histogram };
   const { requests, failures } = (version === 'canary' && metric.canarySelectors) || metric;
@@ -72,21 +74,16 @@ const buildGraphableExpression = (
   bind: (query: string) => string,
 ): string => {
   const { query = '', histogram = '', requests = '', failures = '' } = getConfiguredQueries(metric, version);
-  switch (metric.kind) {
-    case 'measured':
-      return bind(query);
-    case 'latency':
-      return buildLatencyExpression(metric, bind(histogram));
-    case 'counted':
-      // A counter of failures usually has no series before the first failure, so `or vector(0)` supplies the zero.
-      return `(sum(${wrapInPromqlRate(bind(failures))}) or vector(0))\n/ sum(${wrapInPromqlRate(bind(requests))})`;
-  }
+  if (findQueryGate(metric) !== null) return bind(query);
+  if (metric.kind === 'latency') return buildLatencyExpression(metric, bind(histogram));
+  // A counter of failures usually has no series before the first failure, so `or vector(0)` supplies the zero.
+  return `(sum(${wrapInPromqlRate(bind(failures))}) or vector(0))\n/ sum(${wrapInPromqlRate(bind(requests))})`;
 };
 
-const QUERY_TITLES: Readonly<Record<MetricSpec['kind'], string>> = {
-  counted: 'error rate',
-  latency: 'p99 latency',
-  measured: 'value',
+const getQueryTitle = (metric: MetricSpec): string => {
+  if (findQueryGate(metric) !== null) return 'value';
+  if (metric.kind !== 'latency') return 'error rate';
+  return metric.form === undefined ? 'p99 latency' : 'mean latency';
 };
 
 /**
@@ -102,7 +99,7 @@ export const buildPastableQueries = (metric: MetricSpec, target: Target): readon
     };
     return buildGraphableExpression(metric, version, (query) => bindPlaceholders(query, values));
   });
-  const title = metric.kind === 'latency' && metric.form !== undefined ? 'mean latency' : QUERY_TITLES[metric.kind];
+  const title = getQueryTitle(metric);
   return canary === stable ? [`${canary}`] : [`# canary ${title}\n${canary}`, `# stable ${title}\n${stable}`];
 };
 

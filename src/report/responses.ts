@@ -127,7 +127,7 @@ const formatTruncatedRouteList = (routes: readonly InlineText[]): InlineText => 
 
 /**
  * Describes the HTTP routes on which the metric that caused a rollback is worse. Returns null if no metric failed, or
- * if it is a `query` metric with thresholds.
+ * if it is a `query` whose counters are not read.
  */
 export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): InlineText | null => {
   const spec = plan.metrics.find(({ name }) => name === reason?.metric);
@@ -240,7 +240,7 @@ const describeAssumedProbes = ({ phase }: Rollout, metric: MetricState): InlineT
   const isServiceIdle = canary.requests + metric.total.stable.requests === 0;
   if (isServiceIdle || !hasNotableAssumedProbes(canary) || wereProbesDisproved(metric.cursors)) return null;
   if (isPromotedOrPassed(phase) && canary.failures === 0) return null;
-  return inlineText`Up to ${formatRatio(computeAssumedProbeShare(canary))} of the canary's requests may be health probes, because the metric has no path label. If the app counts probes, they make the canary look better than it is. If it does not, add ${inlineCode('exclude-probes: false')} to the preset.`;
+  return inlineText`Up to ${formatRatio(computeAssumedProbeShare(canary))} of the canary's requests may be health probes, because the metric has no path label. If the app counts probes, they make the canary look better than it is. If it does not, add ${inlineCode('exclude-probes: false')} to its entry of ${inlineCode('metrics')}.`;
 };
 
 /** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */
