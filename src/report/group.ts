@@ -82,11 +82,11 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
   });
   const errorsColumn: TableColumn<GroupRow> = {
     title: 'Canary errors',
-    isShown: members.some((member) => countCanaryRequestsAndFailures(member)?.requests),
+    isShown: members.map(countCanaryRequestsAndFailures).some((harm) => harm?.requests && harm.failures !== null),
     renderCell: ({ deployment }) => {
       const member = findMemberByName(members, deployment);
       const harm = member && countCanaryRequestsAndFailures(member);
-      if (!harm?.requests) return inlineText``;
+      if (!harm?.requests || harm.failures === null) return inlineText``;
       // The uncounted requests could raise the rate or lower it, so it is no bound.
       return inlineText`${formatRate(harm.failures, harm.reportedRequests)}${harm.isLowerBound ? ' of those counted' : ''}`;
     },

@@ -9,17 +9,21 @@ import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
 import { formatCount } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { countExpectedRequests, hasUncountedCanaryGap } from '../core/analysis/figures.ts';
+import { countExpectedRequests, hasUncountedCanaryGap, wereProbesDisproved } from '../core/analysis/figures.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
+import { findMetric } from './subject.ts';
 
 /** A total is shown as exact if no more than this share of it is in doubt. */
 const NEGLIGIBLE_SHARE = 0.01;
 
 export interface CanaryHarm {
   readonly requests: number;
-  readonly failures: number;
+  /** Null if only a latency query counts the requests. */
+  readonly failures: number | null;
   /** The requests behind the reported error rate, which include any assumed probes. */
   readonly reportedRequests: number;
+  /** True if enough of `reportedRequests` may be probes to be worth a sentence. */
+  readonly hasPossibleProbes: boolean;
   /** True if some of the canary's requests may not have been counted. */
   readonly isLowerBound: boolean;
   /** True if the uncounted requests may include failures. */
@@ -109,32 +113,41 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
       requests: 0,
       failures: 0,
       reportedRequests: 0,
+      hasPossibleProbes: false,
       isLowerBound: false,
       mayLackFailures: false,
       unansweredRequests: null,
     };
+  const errorSpecs = rollout.plan.metrics.filter(({ kind }) => kind === 'counted');
+  const countsFailures = errorSpecs.length > 0;
+  const specs = countsFailures
+    ? errorSpecs
+    : rollout.plan.metrics.filter((spec) => spec.kind === 'latency' && spec.gate);
+  const failedMetric = findMetric(rollout, rollout.reason?.metric).state;
   const harms = rollout.analysis.metrics
-    .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
+    .filter(({ name }) => specs.some((spec) => spec.name === name))
     .map((metric): CanaryHarm => {
-      const unansweredRequests = estimateUnansweredRequests(rollout, metric);
+      const unansweredRequests = estimateUnansweredRequests(rollout, failedMetric?.traffic ? failedMetric : metric);
       const mayLackFailures =
         unansweredRequests !== null ||
         rollout.reason?.cause === 'unanswered' ||
         areCanaryCountsIncomplete(rollout, metric);
       const requests = Math.round(metric.total.canary.requests);
+      const probes = Math.round(metric.total.canary.assumedProbes?.requests ?? 0);
       return {
         requests,
-        failures: Math.min(requests, Math.round(countFailedUserRequests(rollout, metric))),
-        reportedRequests: requests + Math.round(metric.total.canary.assumedProbes?.requests ?? 0),
+        failures: countsFailures ? Math.min(requests, Math.round(countFailedUserRequests(rollout, metric))) : null,
+        reportedRequests: requests + probes,
+        hasPossibleProbes: probes > Math.max(1, NEGLIGIBLE_SHARE * requests) && !wereProbesDisproved(metric.cursors),
         isLowerBound: mayLackFailures || mayHaveSubtractedUsers(metric),
         mayLackFailures,
         unansweredRequests,
       };
     });
-  return harms.toSorted((a, b) => b.failures - a.failures || b.requests - a.requests)[0] ?? null;
+  return harms.toSorted((a, b) => (b.failures ?? 0) - (a.failures ?? 0) || b.requests - a.requests)[0] ?? null;
 };
 
-/** The canary's user requests and failures in `result`. The counts are null if no metric counts requests. */
+/** The canary's user requests and failures in `result`. Each is null if no metric counts it. */
 export interface ResultHarm {
   readonly canaryRequests: number | null;
   readonly canaryFailures: number | null;
@@ -162,7 +175,7 @@ const mayCountFailedProbes = ({ plan }: Rollout): boolean =>
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   let impact = describeCanaryImpact(rollout);
   const harm = countCanaryRequestsAndFailures(rollout);
-  if (impact !== null && harm !== null && harm.reportedRequests > harm.requests && !rollout.reason?.isServiceIdle)
+  if (impact !== null && harm?.hasPossibleProbes && !rollout.reason?.isServiceIdle)
     impact = inlineText`${impact} Including possible health probes, the canary's request count is ${formatCount(harm.reportedRequests)}.`;
   if (impact !== null && harm !== null && mayCanaryHaveLostPods(rollout))
     impact = inlineText`${impact} Requests that reached no ready pod may be missing from the metrics.`;
@@ -180,8 +193,9 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
   if (harm === null) return inlineText`The number of failed user requests is unknown, because no metric counts them.`;
   if (rollout.reason?.isServiceIdle && harm.requests === 0)
     return inlineText`No user request to the canary was counted.`;
-  const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
+  const [failures, requests] = [formatCount(harm.failures ?? 0), formatCount(harm.requests)];
   const sent = harm.isLowerBound ? `at least ${requests}` : requests;
+  const served = `It served ${requests} others${harm.failures === null ? '' : `, of which ${failures} failed`}.`;
   if (harm.unansweredRequests !== null) {
     const count = `${formatCount(harm.unansweredRequests)} user requests`;
     // A sticky client that gets no response gets no cookie either, so the weight says little about its requests.
@@ -189,10 +203,12 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
       return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary.`;
     return rollout.reason?.cause === 'no-users'
       ? inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unansweredRequests)} if it hangs.`
-      : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
+      : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. ${served}`;
   }
   if (rollout.reason?.cause === 'unanswered')
-    return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
+    return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. ${served}`;
+  if (harm.failures === null)
+    return inlineText`${boldText(inlineText`The canary served ${sent} user ${harm.requests === 1 ? 'request' : 'requests'}.`)} No metric counts how many failed.`;
   if (harm.requests === 0 && harm.reportedRequests > 0)
     return boldText(
       harm.mayLackFailures
@@ -202,7 +218,7 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
   if (harm.mayLackFailures && harm.requests === 0)
     return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}, because none of the canary's requests was counted.`;
   if (harm.failures === 0 && mayCanaryHaveLostPods(rollout))
-    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} None of the ${requests} counted requests failed.`;
+    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} None of the ${requests} counted user requests failed.`;
   if (harm.mayLackFailures && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))

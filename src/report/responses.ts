@@ -170,11 +170,11 @@ const listLatencyCaveats = (
   const unitMs = getMsPerHistogramUnit(spec);
   if (unitMs === null || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
   const { canary, stable } = counts;
+  const users = countRequestsUntilPromotion(metric, 'canary');
   // Probes are fast, so the canary must be faster even if its users took all the time.
-  const canaryMean =
-    computeMeanLatency(canary) / (1 - computeAssumedProbeShare(countRequestsUntilPromotion(metric, 'canary')));
+  const canaryMean = computeMeanLatency(canary) / (1 - computeAssumedProbeShare(users));
   const isFaster =
-    sumOverRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
+    users.requests >= MIN_SIGNIFICANT_REQUESTS &&
     canaryMean > 0 &&
     computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * canaryMean &&
     (computeMeanLatency(stable) - canaryMean) * unitMs >= 10;
