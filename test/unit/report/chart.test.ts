@@ -151,12 +151,18 @@ describe("the report's charts", () => {
     expect(listSpans(buildRelease({}, { phase: 'halted', promotion: { committedAt } }), 1)).toEqual(['0-6', '0-6']);
   });
 
+  test('draw a ceiling as a line in percent', () => {
+    const specs = [ERRORS, LATENCY].map((spec) => ({ ...spec, ceiling: 0.05 }));
+
+    for (const chart of [1, 2]) expect(listValues(buildRelease({ specs }), chart)).toEqual([1, 2, 5]);
+  });
+
   test('add a third metric only if it caused the rollback', () => {
     const release = { specs: [ERRORS, LATENCY, QUERY] };
     const reason = { code: 'metric-failed', text: '', metric: QUERY.name } as const;
 
     expect(listValues(buildRelease(release), 3)).toBeUndefined();
-    expect(listValues(buildRelease(release, { reason }), 3)).toEqual([0.04, 0.08]);
+    expect(listValues(buildRelease(release, { reason }), 3)).toEqual([0.04, 0.08, QUERY.max]);
   });
 
   test('leave out a name or unit that could be Mermaid syntax', () => {

@@ -4,6 +4,7 @@ import { buildReportHeadline, formatCommitStatusDescription } from '../../../src
 import { toPlainText } from '../../../src/report/inline.ts';
 import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildHostileOpenFixtures, OPEN_ROLLOUT_FIXTURES } from './open-rollout-fixtures.ts';
+import { QUERY_FIXTURES } from './query-fixtures.ts';
 import { buildHostileWorkflowFixture } from './workflow-fixtures.ts';
 
 const HOSTILE_TEXT =
@@ -17,7 +18,7 @@ const buildRenderOptions = (fixture: ReportFixture) => ({
 });
 
 describe('golden files of reports', () => {
-  for (const [name, fixture] of Object.entries({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES })) {
+  for (const [name, fixture] of Object.entries({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES, ...QUERY_FIXTURES })) {
     test(`the pull request comment for "${name}" matches its golden file`, async () => {
       await expect(renderPullRequestComment(fixture.situation, buildRenderOptions(fixture))).toMatchFileSnapshot(
         `golden/${name}.golden.md`,
@@ -50,7 +51,7 @@ describe('golden files of reports', () => {
   });
 
   test('headlines and commit status descriptions match their golden file', async () => {
-    const lines = Object.entries({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES }).map(
+    const lines = Object.entries({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES, ...QUERY_FIXTURES }).map(
       ([name, { situation, now }]) =>
         `${name}\n  ${toPlainText(buildReportHeadline(situation, now))}\n  ${formatCommitStatusDescription(situation, now)}\n`,
     );

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { describeUserImpact } from '../../../src/report/harm.ts';
 import { toPlainText } from '../../../src/report/inline.ts';
 import { rolledBackRollout } from '../../fakes/report-fixtures.ts';
@@ -14,4 +15,19 @@ test.each([
   const impact = describeUserImpact({ ...rolledBackRollout, plan: { ...plan, metrics } });
 
   expect(impact && toPlainText(impact).includes('probes')).toBe(mentionsProbes);
+});
+
+test.each([
+  [1, false],
+  [20, true],
+])('the impact mentions %i possible probes among 50 users: %s', (requests, isMentioned) => {
+  const canary = { requests: 50, failures: 5, assumedProbes: { requests, failures: 0 } };
+  const metrics = rolledBackRollout.analysis.metrics.map((metric) => ({
+    ...metric,
+    total: { ...metric.total, canary },
+  }));
+
+  const impact = describeUserImpact(updateRollout(rolledBackRollout, { analysis: { metrics } }));
+
+  expect(impact && toPlainText(impact).includes('probes')).toBe(isMentioned);
 });

@@ -44,7 +44,7 @@ describe('size limits of reports', () => {
   });
 
   test('keeps the headline even if the step table is too long for a comment', () => {
-    const steps = Array.from({ length: 900 }, (_, index) => buildStepRecord(index + 1, '10:02:10'));
+    const steps = Array.from({ length: 1_200 }, (_, index) => buildStepRecord(index + 1, '10:02:10'));
     const rollout = buildTestRollout({ record: { steps }, plan: buildTestPlan({ steps: [] }) });
 
     const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...RENDER_OPTIONS, journal: [] });
