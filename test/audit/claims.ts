@@ -3,6 +3,8 @@ import type { RecordedRun } from './record.ts';
 
 export interface ClaimedMetric {
   readonly name: string;
+  readonly canary: number | null;
+  readonly stable: number | null;
   readonly requests: Readonly<Record<Role, number>> | null;
   readonly failures: Readonly<Record<Role, number>> | null;
   readonly explanation: string;

@@ -21,6 +21,7 @@ import {
 } from './cluster-state.ts';
 import type { RecordedRequest, RecordedRun, WorldRecord } from './record.ts';
 import { findWeightPeriod } from './route-weights.ts';
+import { checkStepTable, readStepTable, selectDeploymentReport } from './step-table.ts';
 
 type RequestsByRole = Readonly<Record<Role, readonly RecordedRequest[]>>;
 
@@ -72,7 +73,7 @@ const findPromotionTime = (record: WorldRecord, { rollout }: ClaimedRelease, sta
 
 const checkHarm = (record: WorldRecord, run: RecordedRun, release: ClaimedRelease, { canary }: RequestsByRole) => {
   const { canaryRequests, canaryFailures, isLowerBound } = release.harm;
-  if (canaryRequests === null || canaryFailures === null) return [];
+  if (canaryRequests === null) return [];
   const start = getReleaseStart(run, release.rollout);
   const sent = selectBetween(canary, start, run.endedAt);
   // A step at weight 0 may get mirrored requests, which a pod cannot tell from those of users.
@@ -92,6 +93,7 @@ const checkHarm = (record: WorldRecord, run: RecordedRun, release: ClaimedReleas
       faults.push(`the impact is ${claimed} ${noun}, but the canary had between ${least} and ${most}`);
   };
   compare('requests', canaryRequests, certain.length, sent.length);
+  if (canaryFailures === null) return faults;
   // Redirects and client errors count as failures if they caused the rollback.
   compare(
     'failures',
@@ -152,10 +154,27 @@ const checkFraction = (
 const EXPLAINED_RATES =
   /^canary \S+ \(([\d,]+)\/([\d,]+)\), stable \S+ \(([\d,]+)\/([\d,]+)\)(?: slower than [\d.]+ ?\w*)?( [^.]+)?/;
 
-/** Each Deployment of a group has its own latency bound. All but the first have their steps under a heading. */
-const findLatencyColumn = ({ summary }: RecordedRun, deployment: string): string => {
-  const start = Math.max(0, summary.indexOf(`Steps of ${deployment}<`));
-  return /latency(?: \([^)]+\))? > [\d.]+ m?s/i.exec(summary.slice(start).replaceAll('\u00a0', ' '))?.[0] ?? '';
+/** Finds the title of the share of slow requests. Each Deployment of a group has its own latency bound. */
+const findLatencyColumn = ({ summary }: RecordedRun, deployment: string): string =>
+  /latency(?: \([^)]+\))? > [\d.]+ m?s/i.exec(selectDeploymentReport(summary, deployment))?.[0] ?? '';
+
+/** A preset's quantile is interpolated only in a bucket whose ends are at most this far apart. */
+const MAX_BUCKET_RATIO = 2.6;
+
+/** A preset's latency in the step table is not in `result`, so it is compared with the step's requests. */
+const checkPrintedLatency = (run: RecordedRun, deployment: string, index: number, sent: RequestsByRole): string[] => {
+  const column = readStepTable(run.summary, deployment).find(({ title }) => /^Latency( p99|, mean)$/.test(title));
+  return ROLES.flatMap((role) => {
+    const figure = column?.steps[index]?.[role] ?? '';
+    const ms = parseCount(/^([\d.,]+) ms$/.exec(figure)?.[1]);
+    if (ms === 0 || sent[role].length === 0) return [];
+    const isPossible =
+      sent[role].some(({ latencyMs }) => latencyMs >= ms / MAX_BUCKET_RATIO) &&
+      sent[role].some(({ latencyMs }) => latencyMs <= ms * MAX_BUCKET_RATIO);
+    return isPossible
+      ? []
+      : [`in step ${index + 1}, the latency of ${role} is ${figure}, which is far from all of its requests`];
+  });
 };
 
 const checkStepMetric = (
@@ -235,7 +254,7 @@ const checkStep = (
   record: WorldRecord,
   run: RecordedRun,
   deployment: string,
-  step: ClaimedStep,
+  [index, step]: readonly [number, ClaimedStep],
   requests: RequestsByRole,
 ): string[] => {
   const [from, to] = [Date.parse(step.startedAt), step.endedAt === null ? run.endedAt : Date.parse(step.endedAt)];
@@ -256,13 +275,14 @@ const checkStep = (
   const firstAt = Math.max(selectBetween(requests.canary, start, end)[0]?.at ?? start, confirmation?.at ?? start);
   return [
     ...step.metrics.flatMap((metric) => checkStepMetric(run, findLatencyColumn(run, deployment), step, metric, sent)),
+    ...(sent === null ? [] : checkPrintedLatency(run, deployment, index, sent.inStep)),
     ...checkObservedShare(step, select(firstAt, end)),
   ];
 };
 
 /** A rate such as `2.7% (4/150)` must be its own fraction, to the digits that it shows. */
 const checkPrintedRates = ({ unmaskedText }: RecordedRun): string[] =>
-  [...unmaskedText.matchAll(/(?<![<>\d.])(\d+(?:\.(\d+))?)% \(([\d,]+)\/([\d,]+)\)/g)].flatMap(
+  [...unmaskedText.matchAll(/(?<![<>\d.])(\d+(?:\.(\d+))?)%\s\(([\d,]+)\/([\d,]+)\)/g)].flatMap(
     ([text, percent, decimals = '', part, whole]) => {
       const exact = (100 * parseCount(part)) / parseCount(whole);
       return exact > 100 || Math.abs(exact - Number(percent)) > 10 ** -decimals.length
@@ -297,8 +317,8 @@ export const checkCounts = (record: WorldRecord, run: RecordedRun): readonly str
   for (const release of [...listClaimedReleases(run), ...listSweptReleases(record, run)]) {
     const requests = release.rollout.engine === undefined ? splitRequestsByRole(record, release) : null;
     if (requests === null) continue;
-    faults.push(...checkHarm(record, run, release, requests));
-    for (const step of release.steps)
+    faults.push(...checkHarm(record, run, release, requests), ...checkStepTable(run.summary, release));
+    for (const step of release.steps.entries())
       faults.push(...checkStep(record, run, release.rollout.deployment, step, requests));
   }
   return faults;

@@ -1,5 +1,6 @@
 // A busy app without a path label does not show whether it counts its probes.
 import { describe, expect, test } from 'vitest';
+import { readStepTable } from '../../audit/step-table.ts';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
 
@@ -52,7 +53,8 @@ test.each([true, false])(
     const { run } = await runAppScenario({ ...APP, errorRate: 0, countsProbes, change, inputs }, 1);
 
     expect(run.outputs['failed-metric']).toBe('http: latency');
-    expect(Number(/Latency p99 \| (\d+)/.exec(run.summary)?.[1])).toBeGreaterThan(400);
+    const p99 = readStepTable(run.summary).find(({ title }) => title === 'Latency p99');
+    expect(Number.parseFloat(p99?.overall?.canary ?? '')).toBeGreaterThan(400);
     if (countsProbes) expect(run.summary).not.toContain('Latency p50');
   },
 );

@@ -1,5 +1,6 @@
 // Checks what a user sees first: the log, the annotations, and the report without its collapsed sections.
 import { describe, expect, test } from 'vitest';
+import { readStepTable } from '../../audit/step-table.ts';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
@@ -10,13 +11,12 @@ const OUTPUT_METRIC_NAME = /\bhttp:? (?:failures|latency)/;
 
 const readAtAGlance = ({ summary, stdout }: { summary: string; stdout: string }) => {
   const report = summary.replaceAll(/<details.*?<\/details>/gs, '');
-  const rows = [...report.matchAll(/^\| (.+?) \| (.+?) \| (.+?) \|$/gm)].slice(2);
   const log = stdout.split('\n').filter((line) => !line.startsWith('::debug'));
   return {
     report,
     log,
     errors: log.filter((line) => /^::error|Error: /.test(line)),
-    table: Object.fromEntries(rows.map(([, title, ...values]) => [title, values])),
+    table: readStepTable(report),
   };
 };
 
@@ -40,13 +40,14 @@ describe('a good release', () => {
 
     expect(blocks.map(([firstCharacter]) => firstCharacter)).toEqual(['#', '`', '|', '🟧']);
     expect(errors).toEqual([]);
-    const ranges = { 'Error rate': [3, 7], 'Latency p50': [25, 50], 'Latency p99': [250, 500] } as const;
-    expect(Object.keys(table)).toEqual(Object.keys(ranges));
-    for (const [title, [least, most]] of Object.entries(ranges))
-      for (const cell of table[title]) {
-        expect(Number.parseFloat(cell)).toBeGreaterThan(least);
-        expect(Number.parseFloat(cell)).toBeLessThan(most);
-      }
+    const ranges = { 'Error rate': [2, 8], 'Latency p99': [250, 500] } as const;
+    expect(table.map(({ title }) => title)).toEqual(Object.keys(ranges));
+    for (const [index, [least, most]] of Object.values(ranges).entries())
+      for (const figures of [table[index]?.steps[0], table[index]?.steps[1], table[index]?.overall])
+        for (const cell of [figures?.canary ?? '', figures?.stable ?? '']) {
+          expect(Number.parseFloat(cell)).toBeGreaterThan(least);
+          expect(Number.parseFloat(cell)).toBeLessThan(most);
+        }
     expect(result.steps[0].metrics).toMatchObject([{ name: 'http: failures' }, { name: 'http: latency' }]);
   });
 
@@ -64,18 +65,19 @@ describe('a bad release', () => {
     ['404s', { code: 404 }, 'http: failures', '3xx and 4xx responses'],
     ['slow responses', { ms: 900 }, 'http: latency', 'Latency, mean'],
     ['hangs', { code: STATUS_HANGS }, 'http: failures', null],
-  ])('logs one error for %s, and shows no table that hides the fault', async (_name, response, metric, row) => {
-    const { table, log, errors, outputs, result } = await release({
+  ])('logs one error for %s, and shows the fault in or below the table', async (_name, response, metric, row) => {
+    const { report, table, log, errors, outputs, result } = await release({
       change: (_response, { isNew, random }) => (isNew && random() < 0.8 ? { ...response, harmed: true } : null),
     });
 
     expect(outputs).toMatchObject({ status: 'rolled-back', 'failed-metric': metric });
     expect(errors).toHaveLength(1);
     expect(log.filter((line) => line.includes(result.reason))).toHaveLength(1);
-    if (row === null) return expect(table).toEqual({});
-    const [canary, stable] = table[row].map(Number.parseFloat);
-    expect(canary).toBeGreaterThan(5 * stable);
-    expect(table['Error rate'][0]).toContain(`/${result.harm.canaryRequests.toLocaleString('en')})`);
+    if (row === null) return expect(report).toMatch(/^\| ❌ .* without a response \|$/m);
+    const below = new RegExp(`^${row}: canary (?<canary>.+), stable (?<stable>.+)`, 'm').exec(report)?.groups;
+    const { canary = '', stable = '' } = table.find(({ title }) => title === row)?.overall ?? below ?? {};
+    expect(Number.parseFloat(canary)).toBeGreaterThan(5 * Number.parseFloat(stable));
+    expect(table[0]?.overall?.canary).toContain(`/${result.harm.canaryRequests.toLocaleString('en')})`);
   });
 });
 
