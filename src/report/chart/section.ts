@@ -55,8 +55,9 @@ const buildShareQuantity = (label: string, ceiling: number | null): Quantity => 
 const selectLatencyQuantity = (spec: LatencySpec, { streams, timeline }: MetricState): Quantity => {
   const bound = streams[0]?.latencyBound ?? null;
   const unit = toSafeUnit(spec.unit);
-  if (bound !== null && (spec.ceiling !== null || !timeline?.slots.canary.some(({ sum }) => sum > 0)))
-    return buildShareQuantity(`Requests slower than ${formatNumber(bound, unit)}`, spec.ceiling);
+  const ceiling = bound === spec.bound ? spec.ceiling : null;
+  if (bound !== null && (ceiling !== null || !timeline?.slots.canary.some(({ sum }) => sum > 0)))
+    return buildShareQuantity(`Requests slower than ${formatNumber(bound, unit)}`, ceiling);
   const unitMs = getMsPerHistogramUnit(spec);
   return {
     label: `Mean latency${formatUnitSuffix(unitMs === null ? unit : 'ms')}`,

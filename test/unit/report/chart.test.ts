@@ -152,7 +152,7 @@ describe("the report's charts", () => {
   });
 
   test('draw a ceiling as a line in percent', () => {
-    const specs = [ERRORS, LATENCY].map((spec) => ({ ...spec, ceiling: 0.05 }));
+    const specs = [ERRORS, LATENCY].map((spec) => ({ ...spec, bound: 0.1, ceiling: 0.05 }));
 
     for (const chart of [1, 2]) expect(listValues(buildRelease({ specs }), chart)).toEqual([1, 2, 5]);
   });
