@@ -17,7 +17,7 @@ test.each(['fails-at-full-load', 'fails-at-full-load-traefik', 'hangs-at-full-lo
         reasonCode: 'metric-failed',
       });
       expect(outcome.run.summary.split('\n')[0]).toContain('at 100%');
-      expect(outcome.run.summary).toContain('❌ **100%**');
+      expect(outcome.run.summary).toContain('❌ | **100%**');
       expect(readStableSpec()).toEqual(before);
     }),
 );
