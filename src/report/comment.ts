@@ -25,7 +25,6 @@ import {
   SUMMARY_SIZE_LIMIT,
 } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import { buildGateCorrectionsSection } from './gates.ts';
 import { buildReportHeadline, renderHeadlineMarkdown } from './headline.ts';
 import {
   boldText,
@@ -113,7 +112,6 @@ const buildReportSections = (subject: ReportSubject, options: ReportOptions): re
       buildReportSection(null, [rollout.phase === 'rolled-back' ? ROLLBACK_DOCS_HINT : null]),
       ...buildPodDiagnosticsSections(rollout, diagnostics, options.showsPodLogs),
       buildWarningsSection(rollout.record.warnings),
-      buildGateCorrectionsSection([rollout]),
       buildChartSection(rollout, options.now),
       buildCommandAuditSection(rollout),
       buildPodLogsSection(options.pods, options.showsPodLogs),

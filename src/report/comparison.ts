@@ -275,7 +275,7 @@ export const listFailureRows = (rollout: Rollout): readonly ComparisonRow[] => {
 export const listLatencyDetailRows = (rollout: Rollout): readonly ComparisonRow[] =>
   rollout.plan.metrics.flatMap(({ name }) => {
     const { spec, state } = findMetric(rollout, name);
-    if (spec?.kind !== 'latency' || state === undefined) return [];
+    if (spec?.kind !== 'latency' || spec.gate !== undefined || state === undefined) return [];
     return [...buildLatencyRows(rollout, spec, state), ...buildSlowShareRows(rollout, spec, state)];
   });
 

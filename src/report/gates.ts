@@ -5,9 +5,7 @@ import { findQueryGate, isComparedWithStable, type MetricSpec } from '../base/mo
 import type { Plan } from '../base/model/plan.ts';
 import { formatQueryValue, getQueryScope } from '../base/model/query-value.ts';
 import type { Rollout } from '../base/model/rollout.ts';
-import { buildReportSection, type ReportSection } from './document.ts';
-import { toMarkdownCodeBlock } from './escape.ts';
-import { type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
+import { type InlineText, inlineCode, inlineText, joinInline } from './inline.ts';
 import { findMetric, findStepMetric, getLatestStepRecord } from './subject.ts';
 
 const FLAW_TEXTS = { 'cannot-fail': 'cannot fail', 'reads-only-stable': 'reads only stable' } as const;
@@ -38,17 +36,6 @@ export const describeWeakGates = (
   if (compared.length > 0)
     clauses.push(inlineText`${joinInline(compared, ' and ')}, so canary and stable ${verb} compared`);
   return clauses;
-};
-
-export const buildGateCorrectionsSection = (members: readonly { readonly plan: Plan }[]): ReportSection | null => {
-  const blocks = new Set<string>();
-  for (const spec of members.flatMap(({ plan }) => plan.metrics)) {
-    const flaw = findQueryGate(spec)?.flaw;
-    if (flaw?.correction == null) continue;
-    const advice = inlineText`To fix ${inlineCode(spec.name)}, set this in its entry of ${inlineCode('metrics')}:`;
-    blocks.add(`${toMarkdown(advice)}\n\n${toMarkdownCodeBlock(flaw.correction, 'yaml')}`);
-  }
-  return buildReportSection(null, [...blocks]);
 };
 
 /** Returns a clause for the headline, or null if the metric has no thresholds or failed its comparison with stable. */

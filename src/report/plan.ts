@@ -27,7 +27,6 @@ import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { buildForecastSections, getShownForecast, summariseForecast } from './forecast.ts';
-import { buildGateCorrectionsSection } from './gates.ts';
 import { buildGroupPlanSection } from './group.ts';
 import { type InlineText, inlineCode, inlineLink, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
@@ -187,7 +186,6 @@ export const buildPlanReportSections = (details: PlanDetails): readonly (ReportS
   const sections = [
     members ? buildGroupPlanSection(details) : buildReportSection(null, [renderPlanNameAndVersionsLine(plan)]),
     ...buildFindingSections(details.findings),
-    buildGateCorrectionsSection(members ?? [details]),
     buildReportSection(null, [facts.filter(Boolean).join('\n')]),
     members ? buildRiskiestForecastSection(details) : null,
     ...(members?.map(buildMemberPlanSection) ?? buildCanaryPlanSections(details)),

@@ -104,7 +104,7 @@ const renderFindingWithAdvice = (finding: Finding): readonly (string | null)[] =
 
 /** Renders advice that is meant to be pasted as a code block, highlighted as YAML if it is a manifest. */
 export const renderAdviceSnippet = (advice: string): string => {
-  const isYaml = /^(apiVersion|kind):/m.test(advice);
+  const isYaml = /^(apiVersion|kind|query):/m.test(advice);
   const snippet = advice.length > MAX_SNIPPET_LENGTH ? `${advice.slice(0, MAX_SNIPPET_LENGTH)}\n…` : advice;
   return toMarkdownCodeBlock(snippet, isYaml ? 'yaml' : '');
 };

@@ -1,6 +1,6 @@
 // Orders the sections of a rollout's report, and decides which of them are collapsed.
 
-import { getLeadMember, listMembers } from '../base/model/group.ts';
+import { getLeadMember } from '../base/model/group.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { PodNote } from '../base/model/outcome.ts';
 import type { PodDiagnostics } from '../base/model/pod-diagnostics.ts';
@@ -20,7 +20,6 @@ import {
   buildWarningsSection,
 } from './details.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
-import { buildGateCorrectionsSection } from './gates.ts';
 import { buildGroupStatusSection, buildOtherMemberSections } from './group.ts';
 import { renderAutoscalerNoteForPausedRollout, renderHaltedRolloutAdvice, renderLastObservedState } from './halted.ts';
 import { inlineText } from './inline.ts';
@@ -80,7 +79,6 @@ export const buildRolloutSections = (
     buildOddResponsesSection(rollout),
     showsChanges ? buildReportSection(null, changes) : null,
     buildWarningsSection(rollout.record.warnings),
-    buildGateCorrectionsSection(listMembers(rollout)),
     buildChartSection(rollout, now),
     podLogs && { ...podLogs, isOpen: showsPodLogs && rollout.reason?.code === 'canary-not-ready' },
     showsChanges ? null : buildReportSection(inlineText`Changes`, changes),

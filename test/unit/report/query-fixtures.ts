@@ -2,7 +2,7 @@
 import type { MetricState } from '../../../src/base/model/metric.ts';
 import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../../../src/base/model/metric-spec.ts';
 import type { RecognisedGate } from '../../../src/base/model/query-gate.ts';
-import { computeQueryValue } from '../../../src/base/model/query-value.ts';
+import { computeQueryValue, describeQueryFlaw } from '../../../src/base/model/query-value.ts';
 import { addRouteCounts } from '../../../src/base/model/readings.ts';
 import type { Reason } from '../../../src/base/model/reason.ts';
 import type { Rollout, StepMetric } from '../../../src/base/model/rollout.ts';
@@ -142,14 +142,22 @@ const buildRelease = (
         return sum == null ? [] : [{ from: startedAt, to: endedAt ?? 0, count: 1, failures: 0, sum }];
       }),
     );
-    return { ...createMetricState(name, []), counts, total, timeline: { slotMs: 60_000, slots } };
+    return {
+      ...createMetricState(name, name === 'p99' ? [0.05] : []),
+      counts,
+      total,
+      timeline: { slotMs: 60_000, slots },
+    };
   });
   const weightChanges = steps.map(({ startedAt, weight }) => ({ at: startedAt, weight }));
   if (base.traffic.rollbackDoneAt !== null) weightChanges.push({ at: base.traffic.rollbackDoneAt, weight: 0 });
+  const warnings = specs
+    .flatMap((spec) => describeQueryFlaw(spec) ?? [])
+    .map(({ message, advice }) => `${message} ${advice}`);
   const calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [0.05], evidenceWeight: 1, history: null };
   return updateRollout(base, {
     plan: buildTestPlan({ metrics: specs, analysis: { ...base.plan.analysis, calibrations: { p99: calibration } } }),
-    record: { steps, weightChanges },
+    record: { steps, weightChanges, warnings },
     analysis: { metrics: states },
     ...(failure && { reason: { code: 'metric-failed', ...failure } }),
   });
