@@ -54,7 +54,7 @@ export const installReadOnlyRelease = <Values extends UnknownRecord>(
 };
 
 export const openInitRepository = (
-  shop: Shop,
+  shop: Pick<Shop, 'kubeconfigPath'>,
   files: StepInputs,
   programs: Readonly<Record<string, MockProgram>> = {},
 ) => {

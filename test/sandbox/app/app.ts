@@ -1,6 +1,7 @@
 // Simulates a realistic application and its users. It has several routes and statuses, its counters include probes and
 // scrapes, and each pod has its own scrape offset.
 import type { RecordedRequest } from '../../audit/record.ts';
+import type { ExposedSample } from '../counters.ts';
 import { appendSample, type SeriesStore } from '../prometheus/samples.ts';
 import { createNamedRandomStreams } from '../random.ts';
 import {
@@ -8,7 +9,9 @@ import {
   countRequestInRouter,
   createScrapeTarget,
   deleteTraefikServiceSeries,
+  observeLatencyInSidecar,
   type ScrapeTarget,
+  setPodSeries,
 } from './exporters.ts';
 import { DEFAULT_APP_ROUTES, type Response, type Scenario, STATUS_HANGS } from './scenario.ts';
 import { createVisitorPicker, type Visitor } from './sessions.ts';
@@ -60,6 +63,9 @@ export interface App {
   /** Simulates the interval of `TICK_MS` that ends at `now`. */
   tick(now: number): void;
   totals(): RequestTotals;
+  /** Returns what a scrape of the pod would get now. */
+  listPodSeries(pod: string): readonly ExposedSample[];
+  listRouterSeries(): readonly ExposedSample[];
 }
 
 interface Pod {
@@ -79,6 +85,7 @@ interface Pod {
   startedAt: number;
   firstUserAt: number | null;
   served: number;
+  probes: number;
   /** When the pod will have worked off its queue. */
   busyUntil: number;
 }
@@ -112,6 +119,7 @@ const syncPods = (state: AppState, now: number): void => {
       latencyFactor: 1 + (state.scenario.podSpeedSpread ?? 0) * (2 * state.random.speeds() - 1),
       ...{ target: createScrapeTarget(), isReady, readyAt: null, startedAt: now, firstUserAt: null, served: 0 },
       busyUntil: now,
+      probes: 0,
     };
     pod.isReady = isReady;
     if (isReady) pod.readyAt ??= now;
@@ -187,6 +195,7 @@ const recordResponse = (state: AppState, { pod, service }: Destination, response
   state.platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms });
   const finish = (): void => {
     countRequestInPod(state.scenario, pod, finalResponse);
+    if (state.scenario.hasIstioSidecar) observeLatencyInSidecar(pod, finalResponse);
     countRequestInRouter(state.scenario, state.router, service, finalResponse);
   };
   if (finalResponse.ms < TICK_MS) finish();
@@ -276,6 +285,7 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
   if (listensAt === null || now < listensAt) return;
   const countRequest = (route: string, code: number, ms: number): void => {
     if (!countsProbes) return;
+    pod.probes += 1;
     countRequestInPod(scenario, pod, { route, code, ms });
     platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms, isSynthetic: true });
   };
@@ -285,6 +295,9 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
     now >= pod.createdAt + POD_DISCOVERY_MS &&
     isDueThisTick(now, platform.scrapeMs, scenario.scrapedTogether ? 0 : pod.phase)
   ) {
+    const { isNew, served: userRequests, probes } = pod;
+    const activity = { isNew, userRequests, probes, seconds: (now - pod.startedAt) / 1000 };
+    for (const sample of scenario.listOwnSeries?.(activity) ?? []) setPodSeries(pod.target, pod.name, sample);
     scrapeTarget(state, pod.target, now);
     if (scenario.exporter !== 'express') countRequest('/metrics', 200, 4);
   }
@@ -334,5 +347,10 @@ export const createApp = (scenario: Scenario, platform: Platform, seed: number):
     ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], ticks: 0, firstOnNewAt: null },
     ...{ createdPods: 0, newPods: 0 },
   };
-  return { tick: (now) => runAppTick(state, now), totals: () => ({ ...state.totals }) };
+  return {
+    tick: (now) => runAppTick(state, now),
+    totals: () => ({ ...state.totals }),
+    listPodSeries: (pod) => state.pods.get(pod)?.target.series ?? [],
+    listRouterSeries: () => state.router.series,
+  };
 };

@@ -1,6 +1,7 @@
 // Simulates the series that client libraries and routers export. A series appears with its first request.
-import type { Labels } from '../counters.ts';
+import type { ExposedSample, Labels } from '../counters.ts';
 import { LATENCY_BUCKETS } from '../counters.ts';
+import { getDeploymentFromPodName } from '../stores/counting.ts';
 import { type Response, type Scenario, STATUS_DROPS, STATUS_HANGS } from './scenario.ts';
 
 interface Counter {
@@ -36,6 +37,14 @@ const incrementCounter = (target: ScrapeTarget, key: string, name: string, label
   const counter = target.counters.get(key) ?? addCounterSeries(target, name, labels);
   target.counters.set(key, counter);
   counter.value += amount;
+};
+
+export const setPodSeries = (target: ScrapeTarget, pod: string, { labels, value }: ExposedSample): void => {
+  const key = JSON.stringify(labels);
+  const { __name__: name = '', ...ownLabels } = labels;
+  const series = target.counters.get(key) ?? addCounterSeries(target, name, { namespace: 'shop', pod, ...ownLabels });
+  target.counters.set(key, series);
+  series.value = value;
 };
 
 interface HistogramFamily {
@@ -158,6 +167,22 @@ const countRequestInNginx = (target: ScrapeTarget, service: string, { code, ms }
   observeHistogram(target, `${service} ${code}`, family, labels, ms / 1000);
 };
 
+export const observeLatencyInSidecar = (
+  pod: { readonly name: string; readonly target: ScrapeTarget },
+  { code, ms }: Response,
+): void => {
+  const labels = {
+    pod: pod.name,
+    namespace: 'shop',
+    reporter: 'destination',
+    destination_workload_namespace: 'shop',
+    destination_workload: getDeploymentFromPodName(pod.name),
+    response_code: String(code),
+  };
+  const family = { name: 'istio_request_duration_milliseconds', bounds: ISTIO_BUCKETS };
+  observeHistogram(pod.target, `sidecar ${code}`, family, labels, ms);
+};
+
 const toTraefikServiceName = (service: string): string => `shop-${service}-http-80@kubernetesgateway`;
 
 /** Deletes Traefik's series of a Service. */
@@ -170,11 +195,12 @@ export const deleteTraefikServiceSeries = ({ series, counters, histograms }: Scr
 
 /** A router counts a request whose client gave up as 499 (Traefik, nginx) or 0 (Istio), and a dropped connection as 502. */
 export const countRequestInRouter = (
-  { exporter }: Scenario,
+  scenario: Scenario,
   target: ScrapeTarget,
   service: string,
   response: Response,
 ): void => {
+  const exporter = scenario.routerExporter ?? scenario.exporter;
   const code = response.code === STATUS_DROPS ? 502 : response.code;
   const key = `${service} ${code}`;
   if (exporter === 'traefik') {

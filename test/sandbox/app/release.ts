@@ -15,7 +15,7 @@ import { type App, createApp, type Platform, type PodStatus, TICK_MS } from './a
 import type { Scenario } from './scenario.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const NEW_IMAGE = 'registry.example/checkout:1.4.2';
+export const NEW_IMAGE = 'registry.example/checkout:1.4.2';
 const LAST_RELEASE_ANNOTATION = 'canary-rollout.github.io/last-release';
 /** Stable has served for longer than the history that the action reads. */
 const HISTORY_MS = 16 * 60_000;
@@ -40,7 +40,7 @@ export interface AppReleaseResult {
   readonly harmed: number;
 }
 
-type RunControls = Pick<ActionBundleOptions, 'onLine' | 'die' | 'cancel'>;
+type RunControls = Pick<ActionBundleOptions, 'onLine' | 'die' | 'cancel' | 'env'>;
 
 export interface AppSandbox {
   readonly sandbox: Sandbox;
@@ -52,7 +52,7 @@ export const getScrapeIntervalMs = (seed: number): number => (seed % 2 === 1 ? 1
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-const buildShopWithProbes = ({
+export const buildShopWithProbes = ({
   replicas = 3,
   probePath = '/healthz',
   probeSeconds = 10,
@@ -119,7 +119,7 @@ const createPlatform = (
   };
 };
 
-const runQuickStartRelease = async (
+export const runQuickStartRelease = async (
   sandbox: Sandbox,
   app: App,
   { extraRbacRules = [] }: Scenario,
@@ -159,19 +159,15 @@ export const runWithUserTraffic = async <Value>(
   const { seed } = options;
   const pace = { startDelayMs: (scenario.startSeconds ?? 10) * 1000, stopDelayMs: 5_000, nodes: scenario.nodes ?? 1 };
   const sandbox = await startSandbox({ ...options, pace, prometheus: { scrapeIntervalMs: NEVER_MS } });
-  sandbox.recorder.scrapeIntervalMs = getScrapeIntervalMs(seed);
+  const scrapeMs = scenario.scrapeSeconds === undefined ? getScrapeIntervalMs(seed) : scenario.scrapeSeconds * 1000;
+  sandbox.recorder.scrapeIntervalMs = scrapeMs;
   sandbox.cluster.apply(deployed.objects);
   await sleep(HISTORY_MS + pace.startDelayMs + 5_000);
   const { others = [] } = deployed;
   const findOwnerDeployment = (pod: string): string | undefined =>
     others.find(({ name }) => pod.startsWith(`${name}-`))?.name;
   const createPlatformForRoute = (route: string | null, owner?: string): Platform =>
-    createPlatform(
-      sandbox,
-      { ...deployed, route },
-      getScrapeIntervalMs(seed),
-      (pod) => findOwnerDeployment(pod) === owner,
-    );
+    createPlatform(sandbox, { ...deployed, route }, scrapeMs, (pod) => findOwnerDeployment(pod) === owner);
   const app = createApp(scenario, createPlatformForRoute(deployed.route), seed);
   const healthy: Scenario = { name: 'healthy', expect: 'promoted', rps: 10 };
   const apps = [

@@ -1,4 +1,5 @@
 import type { RbacRule } from '../cluster/access.ts';
+import type { ExposedSample } from '../counters.ts';
 import type { Sessions } from './sessions.ts';
 
 export interface Route {
@@ -73,7 +74,16 @@ export interface ExtraClient extends Response {
  * scrapes. With `express`, the app counts them without a path label, including probes (express-prom-bundle 8.0.0 with
  * its defaults). `spring` is Spring Boot's default, with `_count` and `_sum` but no buckets. `grpc` is go-grpc-middleware.
  */
-export type Exporter = 'pods' | 'express' | 'spring' | 'grpc' | 'traefik' | 'istio' | 'nginx';
+export type Exporter = 'pods' | 'express' | 'spring' | 'grpc' | 'traefik' | 'istio' | 'nginx' | 'none';
+
+/** What a pod has done since it started. */
+export interface PodActivity {
+  readonly isNew: boolean;
+  readonly seconds: number;
+  readonly userRequests: number;
+  /** The probes and scrapes that the pod counted as requests. */
+  readonly probes: number;
+}
 
 /** Describes an application, its users, and the way its new version behaves. */
 export interface Scenario {
@@ -100,6 +110,14 @@ export interface Scenario {
   /** The standard deviation of the logarithm of latency. Defaults to 0.5. */
   readonly spread?: number;
   readonly exporter?: Exporter;
+  /** A router that counts the requests as well as `exporter`. */
+  readonly routerExporter?: Exporter;
+  /** Gives each pod a sidecar that measures the latency of its user requests. */
+  readonly hasIstioSidecar?: boolean;
+  /** Returns a pod's further series at each scrape. They get the labels `namespace` and `pod`. */
+  readonly listOwnSeries?: (pod: PodActivity) => readonly ExposedSample[];
+  /** The scrape interval of a whole release. By default, the seed decides it. */
+  readonly scrapeSeconds?: number;
   /** Gives the route a cookie of its own, which has pinned every session to stable before the rollout. */
   readonly hasRouteCookie?: boolean;
   /** Makes the `traefik` exporter delete a version's series at weight 0, as Envoy Gateway does. */

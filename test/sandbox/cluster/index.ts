@@ -47,6 +47,8 @@ export interface SandboxCluster {
   readonly goneImages: Set<string>;
   /** Maps `NAMESPACE/NAME:PORT` to the URL to which the Service proxy forwards requests. */
   readonly proxied: Map<string, string>;
+  /** Maps a path of an aggregated API, such as an external metric, to the function that returns its response. */
+  readonly aggregatedApis: ApiServerState['aggregatedApis'];
   /** The HTTP endpoints that pods serve through the API server's proxy. */
   readonly podPages: PodHttpHandler[];
   readonly dataPlane: DataPlane;
@@ -162,6 +164,7 @@ const createApiServerState = (context: ClusterContext): ApiServerState => ({
   unserved: new Set(RARE_KINDS),
   proxied: new Map(),
   podPages: [],
+  aggregatedApis: new Map(),
 });
 
 const addToken = (state: ApiServerState, user: string, rules: readonly RbacRule[]): string => {
@@ -204,7 +207,7 @@ export const startCluster = async (
   const access = createObjectAccess(context, state.unserved);
   const namespaces = ['default', 'monitoring', ...(options.namespaces ?? ['shop'])];
   access.apply([...buildInitialObjects(namespaces), buildGateway(options.namespace ?? 'shop', namespaces)]);
-  const { calls, faults, unserved, proxied, podPages } = state;
+  const { calls, faults, unserved, proxied, podPages, aggregatedApis } = state;
   const shared = {
     url,
     adminToken,
@@ -217,6 +220,7 @@ export const startCluster = async (
     goneImages,
     proxied,
     podPages,
+    aggregatedApis,
     dataPlane,
     activator,
     context,

@@ -15,7 +15,7 @@ import {
   handleUpdate,
 } from './handlers.ts';
 import { readSandboxPodLog } from './logs.ts';
-import type { Json } from './objects.ts';
+import type { Json, JsonObject } from './objects.ts';
 import { isObject } from './objects.ts';
 import { handleProxyRequest, type ProxyState } from './proxy.ts';
 import type { AuditEntry, RequestTarget } from './requests.ts';
@@ -54,6 +54,7 @@ export interface ApiServerState extends ProxyState {
   readonly watches: Set<ServerResponse>;
   /** Kinds that the API server treats as not installed. */
   readonly unserved: Set<string>;
+  readonly aggregatedApis: Map<string, (url: URL) => JsonObject>;
 }
 
 const authenticateRequest = (state: ApiServerState, request: IncomingMessage): Identity => {
@@ -211,6 +212,8 @@ const serveApiRequest = async (
   if (target.plural === 'selfsubjectaccessreviews')
     return sendJson(response, 201, handleAccessReview(identity, parseJsonBody(text, 'error decoding body')).body);
   authorizeRequest(identity, target);
+  const serveAggregatedApi = state.aggregatedApis.get(url.pathname);
+  if (serveAggregatedApi !== undefined) return sendJson(response, 200, serveAggregatedApi(url));
   return serveResource(state, resolveServedResource(target, state.unserved), target, call, text, response);
 };
 

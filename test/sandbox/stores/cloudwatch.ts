@@ -69,8 +69,9 @@ export const mockCloudWatchApi: MockProviderApi = {
   answer: ({ body, hits }, isPartial) => {
     const request = JSON.parse(body) as MetricData;
     if (request.MetricDataQueries.length > MAX_QUERIES) throw new Error('too many queries');
+    const recentHits = hits.filter(({ at, latencyMs }) => at + latencyMs >= request.StartTime * 1000);
     const MetricDataResults = request.MetricDataQueries.map(({ Id, MetricStat }) => {
-      const points = computeMetricPoints(hits, MetricStat, request);
+      const points = computeMetricPoints(recentHits, MetricStat, request);
       return {
         Id,
         StatusCode: isPartial ? 'PartialData' : 'Complete',

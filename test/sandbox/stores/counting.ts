@@ -58,7 +58,7 @@ const buildPodFilter = ({ text, isLoose }: BucketQuery): ((pod: string) => boole
   return (pod) => (source === undefined ? getDeploymentFromPodName(pod) === name : pattern.test(pod));
 };
 
-const FAILURE_QUERY_PATTERN = /5xx|>= ?500|error\.count|failures|== false/i;
+const FAILURE_QUERY_PATTERN = /5xx|>= ?500|error\.count|failures|payment failed|== false/i;
 const LATENCY_QUERY_PATTERN = /(?<!count\([\w.]*)duration|latencies/i;
 
 export const aggregateIntoBuckets = (

@@ -2,6 +2,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { withPlantedSecret } from '../../audit/planted-secret.ts';
+import type { WorldRecord } from '../../audit/record.ts';
 import type { Sandbox } from '../index.ts';
 import { mockCloudWatchApi } from './cloudwatch.ts';
 import { aggregateIntoBuckets, type MockProviderApi, type RecordedRequest } from './counting.ts';
@@ -118,11 +119,12 @@ export interface MockMetricsProvider {
   stop(): void;
 }
 
-/** Starts a mock metrics provider that records every request of the sandbox's users. */
+/** Starts a mock metrics provider that records the listed requests, by default those of the sandbox's users. */
 export const startMockMetricsProvider = async (
   name: string,
   { traffic, cluster, skipAuditCheck }: Sandbox,
   lateMs: number,
+  listRequests: () => WorldRecord['requests'] = () => traffic.records,
 ): Promise<MockMetricsProvider> => {
   if (name === 'cloudwatch')
     cluster.apply(['checkout', 'checkout-canary'].map((service) => buildTargetGroupBinding('shop', service)));
@@ -138,9 +140,11 @@ export const startMockMetricsProvider = async (
     const call = { method, url: new URL(url, 'http://store'), headers, body: await readText(request) };
     const visibleUntil = Date.now() - control.lateMs;
     requestTimes.push(Date.now());
-    const hits = traffic.records.flatMap(({ at, pod, code, latencyMs }) =>
-      pod === null || at > visibleUntil ? [] : (show({ at, pod, code, latencyMs }) ?? []),
-    );
+    const hits: RecordedRequest[] = [];
+    for (const { at, pod, code, latencyMs } of listRequests()) {
+      const hit = pod === null || at > visibleUntil ? null : show({ at, pod, code, latencyMs });
+      if (hit !== null) hits.push(hit);
+    }
     const { status, body, retryAfterMs } = handleProviderCall(name, call, hits, control.trouble);
     response.writeHead(status, retryAfterMs === null ? {} : { 'retry-after': `${retryAfterMs / 1000}` });
     response.end(body);
