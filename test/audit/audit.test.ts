@@ -240,3 +240,52 @@ describe('secrets', () => {
     expect(listFailedChecks(record)).toEqual(['secrets']);
   });
 });
+
+describe('thresholds', () => {
+  const RATE = 'sum(rate(requests_total{pod=~"{{pods}}", path="/"}[1m]))';
+  const RATIO = `sum(rate(failures_total{pod=~"{{pods}}"}[1m])) / ${RATE}`;
+  const P99 = 'histogram_quantile(0.99, sum by (le) (rate(duration_seconds_bucket{pod=~"{{pods}}"}[1m])))';
+
+  const buildGateRun = (gate: object, canary: number | null, stable: number, step = {}, inputs = {}): RecordedRun =>
+    buildRun('rolled-back', {
+      inputs: { metrics: JSON.stringify([{ name: 'gate', ...gate }]), ...inputs },
+      result: { steps: [{ weight: 20, verdict: 'passed', metrics: [{ name: 'gate', canary, stable }], ...step }] },
+    });
+  const hasFault = (...runs: RecordedRun[]): boolean => listFailedChecks({ runs }).includes('thresholds');
+
+  test.each([
+    [{ max: '1%', query: RATIO }, 0.01, 0.02],
+    [{ min: '99%', query: `100 * ${RATIO}` }, 99, 98],
+    [{ max: '500ms', query: P99, 'failure-limit': 2 }, 0.5, 0.6],
+    [{ max: '0.5s', query: `1000 * ${P99}` }, 500, 600],
+    [{ max: '1Ki', query: 'max(memory_bytes)' }, 1024, 1025],
+    [{ 'max-increase': '50%', query: P99 }, 1.5, 1.6],
+    [{ 'max-decrease': '10%', query: RATIO }, 0.9, 0.8],
+    [{ min: 10, query: RATE }, 3, 0],
+  ])('with %o and stable at 1, a step may pass at %d but not at %d', (gate, within, beyond) => {
+    expect([within, beyond].map((canary) => hasFault(buildGateRun(gate, canary, 1)))).toEqual([false, true]);
+  });
+
+  test.each([
+    ['a failed step', buildGateRun({ query: P99, max: 1 }, 2, 1, { verdict: 'failed' })],
+    ['a step at weight 0', buildGateRun({ query: P99, max: 1 }, 2, 1, { weight: 0 })],
+    ['`dry-run: true`', buildGateRun({ query: P99, max: 1, 'dry-run': true }, 2, 1)],
+    ['`mode: dry-run`', buildGateRun({ query: P99, max: 1 }, 2, 1, {}, { mode: 'dry-run' })],
+    ['a relative threshold on a rate', buildGateRun({ query: RATE, 'max-increase': '50%' }, 4, 1)],
+    ['a relative threshold on a sum', buildGateRun({ query: 'sum(in_flight)', 'max-decrease': '50%' }, 1, 4)],
+    ["stable's value beside a canary without data", buildGateRun({ query: P99, max: 1 }, null, 2)],
+  ])('does not judge %s', (_, run) => {
+    expect(hasFault(run)).toBe(false);
+  });
+
+  test('judges the value of a query that never reads the canary', () => {
+    expect(hasFault(buildGateRun({ query: 'max(queue_length)', max: 1 }, null, 2))).toBe(true);
+  });
+
+  test('judges a resumed rollout by the thresholds of its first run', () => {
+    const run = buildGateRun({ query: P99, max: 1 }, 2, 1);
+    const resumed = { ...run, inputs: { command: 'resume' }, startedAt: 200 * SECOND, endedAt: 300 * SECOND };
+
+    expect(hasFault({ ...run, outputs: {} }, resumed)).toBe(true);
+  });
+});

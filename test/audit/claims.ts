@@ -3,6 +3,7 @@ import type { RecordedRun } from './record.ts';
 
 export interface ClaimedMetric {
   readonly name: string;
+  /** The latest values of a `query`, in the unit that it returns. */
   readonly canary: number | null;
   readonly stable: number | null;
   readonly requests: Readonly<Record<Role, number>> | null;
@@ -14,6 +15,7 @@ export interface ClaimedStep {
   readonly weight: number;
   readonly startedAt: string;
   readonly endedAt: string | null;
+  readonly verdict: string;
   readonly observedShare: number | null;
   readonly metrics: readonly ClaimedMetric[];
 }

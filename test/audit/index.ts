@@ -3,6 +3,7 @@ import { checkCounts } from './counts.ts';
 import { checkLeftovers } from './leftovers.ts';
 import type { RecordedRun, WorldRecord } from './record.ts';
 import { checkSecrets } from './secrets.ts';
+import { checkThresholds } from './thresholds.ts';
 import { checkVersionAndWeight } from './version-and-weight.ts';
 
 const checkEachRun =
@@ -15,6 +16,7 @@ const checkEachRun =
 const CHECKS = {
   'version and weight': checkEachRun(checkVersionAndWeight),
   counts: checkEachRun(checkCounts),
+  thresholds: checkEachRun(checkThresholds),
   leftovers: checkEachRun(checkLeftovers),
   secrets: checkSecrets,
 } as const;

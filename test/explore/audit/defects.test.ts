@@ -12,6 +12,10 @@ import { plantDefect } from '../plant.ts';
 
 const BAD_RELEASE = { image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '10s' } as const;
 
+const ERRORS_PER_SECOND_METRIC = `- name: errors per second
+  query: sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) or vector(0)
+  max: 1`;
+
 const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: StepInputs })[] = [
   {
     check: 'version and weight',
@@ -28,6 +32,14 @@ const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: S
     find: 'return total.canary.failures;',
     put: 'return total.stable.failures;',
     inputs: { ...BAD_RELEASE, mode: 'dry-run' },
+  },
+  {
+    check: 'thresholds',
+    name: '`max` is read a thousand times too high',
+    file: 'src/config/metrics/thresholds.ts',
+    find: "readNumber('max')",
+    put: "1000 * Number(readNumber('max'))",
+    inputs: { ...BAD_RELEASE, metrics: ERRORS_PER_SECOND_METRIC },
   },
   {
     check: 'leftovers',
