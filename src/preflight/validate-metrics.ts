@@ -39,7 +39,7 @@ import { formatMetricLocation } from './preset-findings.ts';
 import { detectMetricsGaps } from './preset-gaps.ts';
 import { withCountedScrapes, withDetectedLabelsAndProbes, withProvenProbes } from './preset-signals.ts';
 import { resolvePresets } from './presets.ts';
-import { checkAndPlanQueries, findCounterMetric } from './queries/check.ts';
+import { checkAndPlanQueries, DEFAULT_WINDOW_MS, findCounterMetric } from './queries/check.ts';
 import { withOneHangDetector } from './queries/hang-detection.ts';
 import { recordIdleHistory } from './watch-users.ts';
 
@@ -101,8 +101,8 @@ const validateMetricsOnce = async (
 ): Promise<MetricsCheckResult> => {
   const { provider, spec, signal } = input;
   if (provider === null || spec.metrics.length === 0) return EMPTY_METRICS_RESULT;
-  const bindToStable = (metrics: readonly MetricSpec[]): readonly BoundQuery[] =>
-    buildStableQueries(input, target, cache, metrics);
+  const bindToStable = (metrics: readonly MetricSpec[], minWindowMs = DEFAULT_WINDOW_MS): readonly BoundQuery[] =>
+    buildStableQueries(input, target, cache, metrics, minWindowMs);
   const lookUpSeries = createSeriesLookupBySelector(provider, bindToStable, input);
   const resolution = await resolvePresets(
     spec.metrics,
@@ -254,9 +254,10 @@ const buildStableQueries = (
   target: Target,
   cache: ObjectCache,
   metrics: readonly MetricSpec[],
+  minWindowMs: Ms,
 ): readonly BoundQuery[] => {
   const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
-  const options = { windowMs: Math.max(60_000, shortestIntervalMs), versions: ['stable'] } as const;
+  const options = { windowMs: Math.max(minWindowMs, shortestIntervalMs), versions: ['stable'] } as const;
   return bindMetricQueries(metrics, workload, cache, target, options).map((query) => {
     const metric = metrics.find(({ name }) => name === query.metric);
     return query.kind === 'measured' && metric?.kind === 'measured'

@@ -51,6 +51,9 @@ const adaptQueryFindings = (
  */
 const SAMPLE_LOOKBACK_MS: Ms = 15 * 60_000;
 
+/** The shortest `{{window}}` in pre-flight. */
+export const DEFAULT_WINDOW_MS: Ms = 60_000;
+
 /** Returns the counters that a metric reads, or will read if it is replaced. */
 export const findCounterMetric = (metric: MetricSpec): EvidenceSpec | undefined =>
   metric.kind === 'measured' ? metric.replacement : metric;
@@ -60,14 +63,18 @@ export const checkAndPlanQueries = async (
   { spec, now, signal }: { readonly spec: Spec; readonly now: Ms; readonly signal: AbortSignal },
   provider: MetricsProvider,
   configuredMetrics: readonly MetricSpec[],
-  bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
+  bind: (metrics: readonly MetricSpec[], minWindowMs?: Ms) => readonly BoundQuery[],
   context: QueryContext,
 ): Promise<{ readonly metrics: readonly MetricSpec[]; readonly providerCheck: ProviderCheckResult }> => {
   const written = await Promise.all(configuredMetrics.map((metric) => withCanaryNameAsPlaceholder(metric, context)));
   let check = await provider.check(bind(written), signal);
+  const windowMs = Math.max(DEFAULT_WINDOW_MS, 4 * (check.scrapeIntervalMs ?? 0));
+  // A rate needs two scrapes in its window, and only the first check shows how far apart they are.
+  if (windowMs >= 2 * DEFAULT_WINDOW_MS && written.some(({ kind }) => kind === 'measured'))
+    check = await provider.check(bind(written, windowMs), signal);
   const mistakes = await confirmSuspectQueries(
     written,
-    async (metric) => (await provider.sample(bind([metric]), now - SAMPLE_LOOKBACK_MS, now, signal))[0],
+    async (metric) => (await provider.sample(bind([metric], windowMs), now - SAMPLE_LOOKBACK_MS, now, signal))[0],
   );
   let metrics = written;
   if (!check.findings.some(({ rule }) => rule === 'metrics-provider-unreachable'))
