@@ -211,7 +211,8 @@ const buildLatencyColumn = (
 export const buildMetricColumn = (rollout: Rollout, name: string): MetricColumn => {
   const { spec, state } = findMetric(rollout, name);
   const fromSteps = buildColumnFromSteps(rollout, name, spec, state);
-  if (spec === undefined || state === undefined || spec.kind === 'measured') return fromSteps;
+  if (spec === undefined || state === undefined || spec.kind === 'measured' || spec.gate?.isServiceWide)
+    return fromSteps;
   if (spec.kind === 'latency') return buildLatencyColumn(rollout, spec, state, fromSteps);
   const { period: _period, ...column } = fromSteps;
   const figures = formatVersions((version) => {

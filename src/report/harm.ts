@@ -2,11 +2,12 @@
 
 import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
+import { findQueryGate } from '../base/model/metric-spec.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
-import { isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
+import { getHttpStatusClass, isAbandonedStatus, isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
 import { formatCount } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { countExpectedRequests, hasUncountedCanaryGap, wereProbesDisproved } from '../core/analysis/figures.ts';
@@ -41,7 +42,17 @@ const countClientErrors = (counts: RouteCounts): number => sumMatchingCounts(cou
  * Counts the user requests that failed on the canary. If 3xx and 4xx responses caused the rollback, those in excess of
  * stable's rate count as failures too.
  */
-const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: MetricState): number => {
+const countFailedUserRequests = (rollout: Rollout, { name, total, counts }: MetricState): number => {
+  const { reason } = rollout;
+  if (
+    counts !== undefined &&
+    reason?.cause === 'unanswered' &&
+    findQueryGate(findMetric(rollout, name).spec) !== null
+  ) {
+    // A query for 5xx does not count the clients that gave up, and one for anything but 2xx does.
+    const isFailure = (status: string): boolean => isAbandonedStatus(status) || getHttpStatusClass(status) === 5;
+    return Math.max(total.canary.failures, sumMatchingCounts(counts.canary, isFailure));
+  }
   if (counts === undefined || reason?.cause !== 'client-errors' || reason.metric !== name) return total.canary.failures;
   const stableRate = countClientErrors(counts.stable) / Math.max(1, sumOverRoutes(counts.stable, REQUESTS_KEY));
   const excess = countClientErrors(counts.canary) - stableRate * sumOverRoutes(counts.canary, REQUESTS_KEY);

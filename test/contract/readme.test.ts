@@ -99,7 +99,9 @@ describe('the documentation', () => {
     expect([
       ...listMissingWords(
         'docs/metrics/prometheus.md',
-        METRIC_KEYS.map((key) => `\`${key}`),
+        METRIC_KEYS.map((key) => `\`${key}`).filter(
+          (key) => !readRepositoryFile('docs/metrics/queries.md').includes(key),
+        ),
       ),
       ...listMissingWords(
         'docs/reference/presets.md',

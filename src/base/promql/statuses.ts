@@ -309,3 +309,6 @@ export const isClientError = (status: string): boolean =>
 
 /** All redirect statuses count as one group, because frameworks swap one redirect for another. */
 export const toStatusGroup = (status: string): string => (getHttpStatusClass(status) === 3 ? '3xx' : status);
+
+/** True if the client gave up before the response, over HTTP or gRPC. */
+export const isAbandonedStatus = (status: string): boolean => isClientAbortStatus(status) || status === 'Canceled';

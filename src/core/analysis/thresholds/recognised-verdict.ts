@@ -6,7 +6,7 @@ import { MIN_REQUESTS_FOR_QUERY, type RecognisedGate } from '../../../base/model
 import { sumMatchingCounts, sumOverRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
-import { isClientAbortStatus } from '../../../base/promql/statuses.ts';
+import { isAbandonedStatus } from '../../../base/promql/statuses.ts';
 import { formatCount, formatRate, formatVersionName } from '../../../base/util/format.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import { buildMetricInput } from '../comparison/metric-input.ts';
@@ -90,7 +90,7 @@ const CLIENT_ABORTS = { minShare: 0.05, factor: 3, logOdds: Math.log(1_000) } as
 const checkClientAborts = ({ counts }: MetricState): MetricVerdict | null => {
   if (counts === undefined) return null;
   const countAborts = (version: VersionRole): EventRate => ({
-    events: sumMatchingCounts(counts[version], (status) => isClientAbortStatus(status) || status === 'Canceled'),
+    events: sumMatchingCounts(counts[version], isAbandonedStatus),
     exposure: sumOverRoutes(counts[version], REQUESTS_KEY),
   });
   const [canary, stable] = [countAborts('canary'), countAborts('stable')];

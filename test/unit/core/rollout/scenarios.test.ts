@@ -134,7 +134,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   { file: 'too-few-requests', trouble: { traffic: 2 } },
   {
-    file: 'metric-fails-within-its-limit',
+    file: 'metric-holds-until-its-limit',
     plan: { metrics: [{ ...P99_THRESHOLD_METRIC, failureLimit: 9 }] },
     trouble: { latency: 0.8 },
   },
