@@ -27,4 +27,9 @@ export { withLearnedDispersion } from './service/dispersion-learning.ts';
 export { withMeasuredServiceProfile } from './service/profile.ts';
 export { sumCounterIncreases } from './service/stable-failures.ts';
 export { recordQueryMeasurement } from './thresholds/measurement.ts';
-export { meetsProratedMinimum, preferShortenedRangeSample, shortenQueryRanges } from './thresholds/query-range.ts';
+export {
+  isRelativeTotal,
+  meetsProratedMinimum,
+  preferShortenedRangeSample,
+  shortenQueryRanges,
+} from './thresholds/query-range.ts';

@@ -1,7 +1,7 @@
 // Records a measurement of a `query` that the metrics provider evaluates.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
 import { getQueryScope } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
@@ -13,7 +13,7 @@ import {
   type SampleLookup,
 } from '../counting/metric-state.ts';
 import { addMeasurementToTimeline } from '../counting/timeline.ts';
-import { meetsProratedMinimum, preferShortenedRangeSample } from './query-range.ts';
+import { isRelativeTotal, meetsProratedMinimum, parseMetricPromql, preferShortenedRangeSample } from './query-range.ts';
 import {
   analyseThresholdMetric,
   checkThresholds,
@@ -68,7 +68,9 @@ export const recordQueryMeasurement = (
   const reference = preferShortenedRangeSample(getSample(other));
   const hasReference = hasNonZeroWeight(rollout, other);
   const referenceValue = reference?.kind === 'value' && hasReference ? reference.value : null;
-  const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
+  const sample = isRelativeTotal(spec)
+    ? preferShortenedRangeSample(getSample(subject))
+    : selectSampleToAnalyse(spec, getSample(subject), referenceValue);
   if (sample?.kind !== 'value')
     return recordMissingValue(
       rollout,
@@ -81,7 +83,9 @@ export const recordQueryMeasurement = (
   const { value } = sample;
   const isRangeShortened = sample !== getSample(subject);
   const limits = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now) ? { ...spec, min: null } : spec;
-  const result = checkThresholds(limits, value, referenceValue, subject, computeReferenceScale(rollout, spec));
+  const compared = hasRelativeThreshold(spec) && !spec.isSameForBothVersions ? parseMetricPromql(spec) : null;
+  const scale = computeReferenceScale(rollout, spec.name, compared, referenceValue ?? 0);
+  const result = checkThresholds(limits, value, referenceValue, subject, scale);
   const scope = getQueryScope(spec, metric);
   let lastValues = { ...metric.lastValues, [subject]: value, [other]: referenceValue };
   if (scope !== 'per-version') lastValues = { canary: scope === 'without-canary' ? null : value, stable: value };

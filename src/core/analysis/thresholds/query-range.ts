@@ -16,9 +16,14 @@ import {
 } from '../../../base/promql/ranges.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
+import { classifyTotal } from './totals.ts';
 
 export const parseMetricPromql = ({ query, provider, metricEndpoint }: MeasuredSpec): Expression | null =>
   provider === undefined && metricEndpoint === undefined ? parsePromql(query) : null;
+
+/** True for a total that is only compared with stable's. It is scaled to the weight, so it must cover no other weight. */
+export const isRelativeTotal = (spec: MeasuredSpec): boolean =>
+  spec.min === null && spec.max === null && classifyTotal(parseMetricPromql(spec)) !== null;
 
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
 const findEarliestQueryRangeStart = (
@@ -29,6 +34,7 @@ const findEarliestQueryRangeStart = (
   rangeSelectors: readonly RangeSelector[],
 ): Ms | null => {
   if (comparesDifferentRanges(expression)) return null;
+  if (isRelativeTotal(spec) && rollout.plan.controller === undefined) return rollout.stage.verifiedAt;
   if (version === 'canary') return findLastControlEnd(rollout.analysis) ?? rollout.record.startedAt;
   if (getVersionUnderTest(rollout) === 'stable')
     return rangeSelectors.every(isCounterRange) ? rollout.stage.since : null;

@@ -18,6 +18,7 @@ import {
   countObservedCanaryPods,
   excludeEarlierCanarySamples,
   getVersionUnderTest,
+  isRelativeTotal,
   type MetricUpdate,
   meetsProratedMinimum,
   preferShortenedRangeSample,
@@ -164,9 +165,9 @@ const listAssumptionsBehindQueryValue = (rollout: Rollout, sample: Sample, now: 
   if (usedSample?.kind !== 'value') return [];
   const isRangeShortened = usedSample !== sample;
   const assumptions: string[] = [];
-  if (isRangeShortened) assumptions.push(SHORTENED_RANGE_NOTE);
-  if (usedSample.assumption !== undefined) assumptions.push(usedSample.assumption);
   const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
+  if (isRangeShortened && !(spec?.kind === 'measured' && isRelativeTotal(spec))) assumptions.push(SHORTENED_RANGE_NOTE);
+  if (usedSample.assumption !== undefined) assumptions.push(usedSample.assumption);
   const isMinProrated =
     sample.version === 'canary' &&
     spec?.kind === 'measured' &&
