@@ -38,9 +38,9 @@ import {
 import { formatMetricLocation } from './preset-findings.ts';
 import { detectMetricsGaps } from './preset-gaps.ts';
 import { withCountedScrapes, withDetectedLabelsAndProbes, withProvenProbes } from './preset-signals.ts';
-import { resolvePresets } from './presets.ts';
+import { type MetricProbe, resolvePresets } from './presets.ts';
 import { checkAndPlanQueries, DEFAULT_WINDOW_MS, findCounterMetric } from './queries/check.ts';
-import { withOneHangDetector } from './queries/hang-detection.ts';
+import { isReplacement, planHangDetection } from './queries/hang-detection.ts';
 import { recordIdleHistory } from './watch-users.ts';
 
 export interface MetricsCheckInput {
@@ -104,17 +104,13 @@ const validateMetricsOnce = async (
   const bindToStable = (metrics: readonly MetricSpec[], minWindowMs = DEFAULT_WINDOW_MS): readonly BoundQuery[] =>
     buildStableQueries(input, target, cache, metrics, minWindowMs);
   const lookUpSeries = createSeriesLookupBySelector(provider, bindToStable, input);
-  const resolution = await resolvePresets(
-    spec.metrics,
-    adaptPresetsToRoutes(input, target, cache),
-    target,
-    async (metric) => {
-      const { findings } = await provider.check(bindToStable([metric]), signal);
-      const error = findings.find(({ severity }) => severity === 'error');
-      return error === undefined ? ok(true) : problem(error);
-    },
-    lookUpSeries,
-  );
+  const presets = adaptPresetsToRoutes(input, target, cache);
+  const probeMetric: MetricProbe = async (metric) => {
+    const { findings } = await provider.check(bindToStable([metric]), signal);
+    const error = findings.find(({ severity }) => severity === 'error');
+    return error === undefined ? ok(true) : problem(error);
+  };
+  const resolution = await resolvePresets(spec.metrics, presets, target, probeMetric, lookUpSeries);
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
   const probes = listStableProbes(input, target, cache);
   const { metrics, providerCheck } = await checkAndPlanQueries(input, provider, resolution.metrics, bindToStable, {
@@ -182,10 +178,8 @@ const validateMetricsOnce = async (
     for (const metric of comparativeMetrics)
       checkMultiWorkerCounters(formatMetricLocation(metric), findMetricSample(stableSamples.history, metric), report);
   });
-  const isReplacement = ({ name }: MetricSpec): boolean =>
-    metrics.some((metric) => metric.name === name && metric.kind === 'measured');
   const waitingMetrics = comparativeMetrics.filter(
-    (metric) => !isReplacement(metric) && doesMetricWaitForUsers(spec, metric),
+    (metric) => !isReplacement(metrics, metric) && doesMetricWaitForUsers(spec, metric),
   );
   const watchedHistory = await watchScrapedPods(input, waitingMetrics[0], queries, stableSamples);
   const lowTrafficFindings = collectFindings((report) => {
@@ -204,19 +198,11 @@ const validateMetricsOnce = async (
   findings.push(...workerFindings.slice(0, 1));
   // All metrics count the same requests, so low traffic is reported only once.
   if (!hasErrors(selectorProblems)) findings.push(...lowTrafficFindings.slice(0, 1));
-  // A replacement may never be used, so it must not be the only metric that detects hangs.
-  const calibratedMetrics = [...Map.groupBy(calibration.metrics, isReplacement).values()].flatMap((group) =>
-    withOneHangDetector(group, calibration.calibrations),
-  );
-  const withCalibration = (metric: MetricSpec): MetricSpec => {
-    const calibrated = calibratedMetrics.find(({ name }) => name === metric.name);
-    if (calibrated === undefined) return metric;
-    return metric.kind === 'measured' ? { ...metric, replacement: calibrated } : calibrated;
-  };
+  const plannedMetrics = await planHangDetection(result.metrics, calibration, { presets, target, probe: probeMetric });
   return {
     ...result,
     ...calibration,
-    metrics: result.metrics.map(withCalibration),
+    metrics: plannedMetrics,
     directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
     findings,
   };

@@ -6,8 +6,7 @@ import { listPreviewObjectRefs } from '../base/kube/preview-objects.ts';
 import { formatObjectRef } from '../base/kube/refs.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
-import type { MetricSpec } from '../base/model/metric-spec.ts';
-import { findQueryGate, isComparedWithStable } from '../base/model/metric-spec.ts';
+import { findQueryGate, isComparedWithStable, isRouterWatch, type MetricSpec } from '../base/model/metric-spec.ts';
 import type { PodNote } from '../base/model/outcome.ts';
 import type { PlannedAnalysis } from '../base/model/plan.ts';
 import type { QueryGate } from '../base/model/query-gate.ts';
@@ -19,6 +18,7 @@ import { type EvidenceSpec, getMetricCalibration } from '../core/analysis/verdic
 import { formatJournalEntryLines } from './console.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
+import { ROUTER_WATCH_TEXT } from './gates.ts';
 import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { formatClockTime, formatUtcTimeToMinute } from './numbers.ts';
 import { describeDirectScraping } from './pod-diagnostics.ts';
@@ -148,7 +148,7 @@ const describeMetricSettings = (spec: MetricSpec, analysis: PlannedAnalysis): In
       spec.kind === 'measured'
         ? `measured every ${formatDuration(gate.intervalMs)}`
         : "computed from the query's counters";
-    parts.push(describeThresholds(gate, source));
+    parts.push(isRouterWatch(spec) ? inlineText`${ROUTER_WATCH_TEXT}` : describeThresholds(gate, source));
   }
   if (spec.kind !== 'measured' && isComparedWithStable(spec))
     parts.push(describeSequentialTestSettings(spec, analysis));

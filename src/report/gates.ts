@@ -55,3 +55,6 @@ export const describeThresholdFailure = (rollout: Rollout, name: string): Inline
   if (valueText === limitText) return inlineText`${inlineCode(name)} is outside its threshold`;
   return inlineText`${inlineCode(name)} is ${valueText}, ${value > limit ? 'above' : 'below'} its threshold of ${limitText}`;
 };
+
+export const ROUTER_WATCH_TEXT =
+  'added to detect hangs. It fails if clearly more clients give up on the canary than on stable';

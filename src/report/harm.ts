@@ -4,6 +4,7 @@ import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { findQueryGate } from '../base/model/metric-spec.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
+import { isMetricInUse } from '../base/model/query-value.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
@@ -36,6 +37,13 @@ export interface CanaryHarm {
   readonly unansweredRequests: number | null;
 }
 
+/** True if a query's rollback for hangs rests on clients that gave up, so that no estimate is needed. */
+const wereHangsCounted = (rollout: Rollout): boolean => {
+  const { spec, state } = findMetric(rollout, rollout.reason?.metric);
+  const abandoned = sumMatchingCounts(state?.counts?.canary ?? {}, isAbandonedStatus);
+  return rollout.reason?.cause === 'unanswered' && findQueryGate(spec) !== null && abandoned > 0;
+};
+
 const countClientErrors = (counts: RouteCounts): number => sumMatchingCounts(counts, isClientError);
 
 /**
@@ -44,11 +52,7 @@ const countClientErrors = (counts: RouteCounts): number => sumMatchingCounts(cou
  */
 const countFailedUserRequests = (rollout: Rollout, { name, total, counts }: MetricState): number => {
   const { reason } = rollout;
-  if (
-    counts !== undefined &&
-    reason?.cause === 'unanswered' &&
-    findQueryGate(findMetric(rollout, name).spec) !== null
-  ) {
+  if (counts !== undefined && wereHangsCounted(rollout)) {
     // A query for 5xx does not count the clients that gave up, and one for anything but 2xx does.
     const isFailure = (status: string): boolean => isAbandonedStatus(status) || getHttpStatusClass(status) === 5;
     return Math.max(total.canary.failures, sumMatchingCounts(counts.canary, isFailure));
@@ -129,7 +133,9 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
       mayLackFailures: false,
       unansweredRequests: null,
     };
-  const errorSpecs = rollout.plan.metrics.filter(({ kind }) => kind === 'counted');
+  const errorSpecs = rollout.plan.metrics.filter(
+    ({ kind, name }) => kind === 'counted' && isMetricInUse(rollout, name),
+  );
   const countsFailures = errorSpecs.length > 0;
   const specs = countsFailures
     ? errorSpecs
@@ -138,7 +144,9 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
   const harms = rollout.analysis.metrics
     .filter(({ name }) => specs.some((spec) => spec.name === name))
     .map((metric): CanaryHarm => {
-      const unansweredRequests = estimateUnansweredRequests(rollout, failedMetric?.traffic ? failedMetric : metric);
+      const unansweredRequests = wereHangsCounted(rollout)
+        ? null
+        : estimateUnansweredRequests(rollout, failedMetric?.traffic ? failedMetric : metric);
       const mayLackFailures =
         unansweredRequests !== null ||
         rollout.reason?.cause === 'unanswered' ||
@@ -216,7 +224,7 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
       ? inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unansweredRequests)} if it hangs.`
       : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. ${served}`;
   }
-  if (rollout.reason?.cause === 'unanswered')
+  if (rollout.reason?.cause === 'unanswered' && !wereHangsCounted(rollout))
     return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. ${served}`;
   if (harm.failures === null)
     return inlineText`${boldText(inlineText`The canary served ${sent} user ${harm.requests === 1 ? 'request' : 'requests'}.`)} No metric counts how many failed.`;

@@ -1,6 +1,11 @@
 import { markdownTable } from 'markdown-table';
-import type { CountedSpec, LatencySpec, MetricSpec } from '../base/model/metric-spec.ts';
-import { isComparedWithStable } from '../base/model/metric-spec.ts';
+import {
+  type CountedSpec,
+  isComparedWithStable,
+  isRouterWatch,
+  type LatencySpec,
+  type MetricSpec,
+} from '../base/model/metric-spec.ts';
 import type { PeakResources, PlanDetails } from '../base/model/outcome.ts';
 import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
@@ -27,6 +32,7 @@ import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { buildForecastSections, getShownForecast, summariseForecast } from './forecast.ts';
+import { ROUTER_WATCH_TEXT } from './gates.ts';
 import { buildGroupPlanSection } from './group.ts';
 import { type InlineText, inlineCode, inlineLink, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
@@ -48,7 +54,7 @@ const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
   const blocks: string[] = [];
   const remainingPlaceholders = new Set<string>();
   for (const metric of metrics) {
-    const limits = describeLimits(metric);
+    const limits = isRouterWatch(metric) ? [inlineText`${ROUTER_WATCH_TEXT}`] : describeLimits(metric);
     if (metric.dryRun || analysis.mode === 'dry-run') limits.push(inlineText`dry run`);
     const queries = formatMetricQueries(metric, target);
     blocks.push(

@@ -8,6 +8,7 @@ import { getMetricLabel } from '../base/model/metric-label.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
 import type { Plan, PlannedStep } from '../base/model/plan.ts';
+import { isMetricInUse } from '../base/model/query-value.ts';
 import { isAbortReason } from '../base/model/reason.ts';
 import { isControlDeployed } from '../base/model/recheck.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
@@ -73,8 +74,9 @@ export const VERIFICATION_LEVEL_TEXTS: Readonly<Record<VerificationLevel, string
 export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => rollout.record.steps.at(-1) ?? null;
 
 /** Lists the metrics that have a value in each step. */
-export const listMetricNames = ({ plan }: Rollout): readonly string[] => {
-  const names = plan.metrics.map(({ name }) => name);
+export const listMetricNames = (rollout: Rollout): readonly string[] => {
+  const { plan } = rollout;
+  const names = plan.metrics.map(({ name }) => name).filter((name) => isMetricInUse(rollout, name));
   if (plan.analysis.logs !== undefined) names.push(LOGS_METRIC_NAME);
   return names;
 };

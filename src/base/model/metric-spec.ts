@@ -156,6 +156,10 @@ export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
 export const findQueryGate = (spec: MetricSpec | undefined): QueryGate | null =>
   spec?.kind === 'measured' ? spec : (spec?.gate ?? null);
 
+/** True for the metric that watches the router for hangs. Unless it fails, no step waits for it and no report shows it. */
+export const isRouterWatch = (spec: MetricSpec | undefined): boolean =>
+  spec?.kind === 'counted' && spec.gate?.isRouterWatch === true;
+
 /** True if a metric's responses are compared with the weight. A preset's latency leaves that to its error rate. */
 export const isCountingResponses = ({ kind, signals, gate }: CountedSpec | LatencySpec): boolean =>
   signals !== undefined && (kind === 'counted' || gate !== undefined);

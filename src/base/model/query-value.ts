@@ -2,9 +2,10 @@
 import { formatBytes, formatNumber } from '../util/format.ts';
 import { FAILED_KEY, LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey } from './count-keys.ts';
 import type { MetricState } from './metric.ts';
-import { findQueryGate, type MetricSpec } from './metric-spec.ts';
+import { findQueryGate, isRouterWatch, type MetricSpec } from './metric-spec.ts';
 import type { QueryFormula, QueryGate } from './query-gate.ts';
 import { listCountedBounds, type RouteCounts, sumOverRoutes } from './readings.ts';
+import type { Rollout } from './rollout.ts';
 
 /**
  * Interpolates as Prometheus does. The first bucket starts at 0, and a quantile in the `+Inf` bucket is the highest
@@ -108,3 +109,9 @@ export const describeQueryFlaw = (spec: MetricSpec): Record<'message' | 'advice'
       : `Write it like this:\n${flaw.correction}`;
   return { message: `Metric "${spec.name}" ${state}, so ${effect}.`, advice };
 };
+
+/** False for the watch of the router until it fails, because the user did not ask for that metric. */
+export const isMetricInUse = ({ plan, analysis, reason }: Rollout, name: string): boolean =>
+  !isRouterWatch(plan.metrics.find((spec) => spec.name === name)) ||
+  reason?.metric === name ||
+  analysis.metrics.some((metric) => metric.name === name && metric.verdict.kind === 'failed');

@@ -2,7 +2,7 @@
 
 import type { MetricState } from '../../base/model/metric.ts';
 import { getMetricLabel, isOnlyPresetMetricOfKind } from '../../base/model/metric-label.ts';
-import type { LatencySpec, MetricSpec } from '../../base/model/metric-spec.ts';
+import { isRouterWatch, type LatencySpec, type MetricSpec } from '../../base/model/metric-spec.ts';
 import type { QueryGate, ValueUnit } from '../../base/model/query-gate.ts';
 import { getQueryScope } from '../../base/model/query-value.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
@@ -97,7 +97,7 @@ const selectQuantity = (specs: readonly MetricSpec[], spec: MetricSpec, state: M
 
 const listMetricCharts = ({ plan, analysis }: Rollout, axis: ChartTimeAxis): readonly MetricChart[] => {
   const charts: MetricChart[] = [];
-  for (const spec of plan.metrics) {
+  for (const spec of plan.metrics.filter((metric) => !isRouterWatch(metric))) {
     const state = analysis.metrics.find(({ name }) => name === spec.name);
     if (state?.timeline === undefined) continue;
     const { label, getValue, thresholds = [], isNear100Percent = false } = selectQuantity(plan.metrics, spec, state);

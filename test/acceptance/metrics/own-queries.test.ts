@@ -48,8 +48,9 @@ describe('a recognised query', () => {
   });
 
   test('promotes a good version without a warning, in at most 1.2 times as long as a preset', async () => {
-    const own = await release([errorRate(), quantile()]);
+    const own = await release([errorRate(), quantile()], { routerExporter: 'traefik' });
 
+    expect(own.steps[0]?.metrics.map(({ name }) => name)).toEqual(['errors', 'latency']);
     expect(own).toMatchObject({ status: 'promoted', warnings: [] });
     expect(own.seconds).toBeLessThanOrEqual(1.2 * (await release([{ preset: 'auto' }])).seconds);
   });
@@ -97,6 +98,16 @@ describe('a recognised query', () => {
     ],
   ])('rolls back a version with %s', async (_, metric, app) => {
     expect(await release([metric], app)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
+  });
+
+  test.each(['traefik', 'istio'] as const)('takes the count of hanging requests from %s', async (routerExporter) => {
+    const app = { ...answering(STATUS_HANGS, 0.5), routerExporter };
+    const { reasonCode, steps, harm } = await release([errorRate()], app);
+
+    expect(reasonCode).toBe('metric-failed');
+    expect(steps.at(-1)?.metrics.at(-1)).toMatchObject({ name: 'unanswered requests', verdict: 'failed' });
+    expect(harm.canaryFailures).toBeGreaterThanOrEqual(3);
+    expect(harm).not.toHaveProperty('canaryUnanswered');
   });
 
   test('does not pass on health probes alone', async () => {

@@ -17,7 +17,7 @@ import {
 import { type RealNodeCase, selectCasesByName } from './cases.ts';
 import { installPlatform, removePlatform } from './cluster.ts';
 import { PLATFORM_IMAGES, pushImages } from './images.ts';
-import { formatQueryComparison, QUERY_CASES } from './queries.ts';
+import { formatQueryComparison } from './queries.ts';
 import {
   createCaseNamespace,
   getCaseNamespaceName,
@@ -123,9 +123,7 @@ const runSelectedCases = async ([registry = '', folder = '', ...names]: readonly
   await installPlatform(images);
   const github = await startE2eGitHubMock();
   const recorder = createResultRecorder(console.log);
-  // The query cases are compared with their twins, so none of them should wait for a quieter machine.
-  const isComparison = cases.every((testCase) => QUERY_CASES.includes(testCase));
-  const semaphore = createSemaphore(isComparison ? QUERY_CASES.length : MAX_PARALLEL_CASES);
+  const semaphore = createSemaphore(MAX_PARALLEL_CASES);
   const releasesByCase = new Map<string, ObservedRelease>();
   const environment = { images, github: github.url, folder };
   const runCaseWhenFree = async (testCase: RealNodeCase): Promise<readonly (readonly string[])[]> => {

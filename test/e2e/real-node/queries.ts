@@ -6,10 +6,8 @@ import { getValueAtPath } from '../harness/json.ts';
 import { formatAlignedTable } from '../harness/table.ts';
 import {
   expectAllServedByVersion,
-  expectEstimatedHarm,
   expectNoFailedSamples,
   expectReleaseOutcome,
-  formatReleaseOutcome,
   getReportedHarm,
   selectFailedSamples,
 } from './assertions.ts';
@@ -52,12 +50,9 @@ const expectStoppedWithExactImpact = (scene: CaseNamespace, release: ObservedRel
   expectReportedCount(scene, release, 'canaryRequests', samples.filter(({ version }) => version === label).length);
 };
 
-/** Traefik counts a request that hangs. The pods do not, so a report from their counters can only estimate. */
 const expectHangStopped = (scene: CaseNamespace, release: ObservedRelease): void => {
-  const outcome = formatReleaseOutcome(release);
-  scene.claim('a metric rolls the hang back', /^rolled-back, metric-(?:failed|no-data)$/.test(outcome), outcome);
-  if (getReportedHarm(release, 'canaryUnanswered') !== null) expectEstimatedHarm(scene, release);
-  else expectReportedCount(scene, release, 'canaryFailures', selectFailedSamples(release.samples).length);
+  expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
+  expectReportedCount(scene, release, 'canaryFailures', selectFailedSamples(release.samples).length);
 };
 
 const VERSIONS = [

@@ -4,7 +4,7 @@ import type { Concern } from '../../../base/model/concern.ts';
 import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { isComparedWithStable } from '../../../base/model/metric-spec.ts';
+import { isComparedWithStable, isRouterWatch } from '../../../base/model/metric-spec.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import { formatProbeCondition, toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
@@ -118,7 +118,9 @@ const findUnconfirmedSlowdown = (rollout: Rollout, { name, latencyProfiles }: Me
 export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Concern[] => {
   if (rollout.plan.analysis.mode === 'dry-run') return [];
   const errorMetrics = rollout.analysis.metrics.filter(({ name }) =>
-    rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted' && !spec.dryRun),
+    rollout.plan.metrics.some(
+      (spec) => spec.name === name && spec.kind === 'counted' && !spec.dryRun && !isRouterWatch(spec),
+    ),
   );
   const concerns = errorMetrics.flatMap((metric) => [
     findStableDegradation(rollout, metric, isFinal),

@@ -1,7 +1,7 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold, isRouterWatch } from '../../../base/model/metric-spec.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import { findRunningControl } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -106,7 +106,7 @@ export const updateCounterMetric = (
   const needsReference = gate === undefined || gate.flaw !== undefined || hasRelativeThreshold(gate);
   const noDataReason = subject.noDataReason ?? (needsReference ? reference.noDataReason : null);
   const podsWithCounterDrop = [...canary.podsWithCounterDrop, ...stable.podsWithCounterDrop];
-  if (noDataReason !== null)
+  if (noDataReason !== null && !isRouterWatch(spec))
     return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), podsWithCounterDrop };
   return { metric: { ...updatedMetric, noDataSince: null, noDataReason: null, sampledAt: now }, podsWithCounterDrop };
 };

@@ -87,8 +87,8 @@ const checkMissingResponses = (
 const CLIENT_ABORTS = { minShare: 0.05, factor: 3, logOdds: Math.log(1_000) } as const;
 
 /** A router counts a request that hangs when its client gives up, under a status that a query for 5xx takes for a success. */
-const checkClientAborts = ({ counts }: MetricState): MetricVerdict | null => {
-  if (counts === undefined) return null;
+const checkClientAborts = ({ counts, versionUnderTest }: MetricState): MetricVerdict | null => {
+  if (counts === undefined || versionUnderTest !== 'canary') return null;
   const countAborts = (version: VersionRole): EventRate => ({
     events: sumMatchingCounts(counts[version], isAbandonedStatus),
     exposure: sumOverRoutes(counts[version], REQUESTS_KEY),
@@ -107,6 +107,7 @@ export const analyseRecognisedQuery = (
   metric: MetricState,
   context: AnalysisContext,
 ): MetricVerdict => {
+  if (gate.isRouterWatch) return checkClientAborts(metric) ?? buildVerdict('ignored', 'no sign of hangs');
   const gateVerdict = checkGate(rollout, gate, metric, context.isLastStep);
   if (gateVerdict.kind === 'failed') return gateVerdict;
   const verdicts: (MetricVerdict | null)[] = [];

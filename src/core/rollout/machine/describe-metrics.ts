@@ -2,7 +2,7 @@ import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
 import { findQueryGate } from '../../../base/model/metric-spec.ts';
 import type { QueryGate } from '../../../base/model/query-gate.ts';
-import { formatQueryValue, getQueryScope } from '../../../base/model/query-value.ts';
+import { formatQueryValue, getQueryScope, isMetricInUse } from '../../../base/model/query-value.ts';
 import {
   computeAssumedProbeShare,
   getReportedRouteCounts,
@@ -22,7 +22,9 @@ type PlannedMetric = Rollout['plan']['metrics'][number];
 /** Summarises all metrics at the current weight for one log line. Returns '' if there are no metrics. */
 export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
   [
-    ...rollout.analysis.metrics.map((state) => describeMetricState(rollout, state, now)),
+    ...rollout.analysis.metrics
+      .filter(({ name }) => isMetricInUse(rollout, name))
+      .map((state) => describeMetricState(rollout, state, now)),
     describeLoadErrorRates(rollout),
     describeStepLogErrors(rollout),
   ]

@@ -2,6 +2,7 @@
 
 import { hasMatchStep, isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
@@ -18,12 +19,14 @@ import type { EvidenceSpec } from '../../analysis/verdicts.ts';
 export const MIN_MEANINGFUL_REQUESTS = 20;
 
 /** Lists the metrics that count requests. Recognised queries come last, because one may count a single route. */
-export const listRequestCountMetrics = ({ plan, analysis }: Rollout): readonly MetricState[] => {
+export const listRequestCountMetrics = (rollout: Rollout): readonly MetricState[] => {
+  const { plan, analysis } = rollout;
   const rank = ({ gate, signals }: EvidenceSpec): number =>
-    gate === undefined ? 0 : 2 - Number(isPresetCheckEnabled(signals, 'unanswered'));
+    gate === undefined || gate.isRouterWatch ? 0 : 2 - Number(isPresetCheckEnabled(signals, 'unanswered'));
   return plan.metrics
     .filter((spec) => spec.kind !== 'measured')
     .filter(({ gate, signals }) => gate === undefined || signals !== undefined)
+    .filter(({ name }) => isMetricInUse(rollout, name))
     .sort((a, b) => rank(a) - rank(b))
     .flatMap((spec) => analysis.metrics.filter(({ name }) => name === spec.name));
 };

@@ -4,6 +4,7 @@ import type { MetricState } from '../../../base/model/metric.ts';
 import { withMetricTitle } from '../../../base/model/metric-label.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
+import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import { findLastControlEnd } from '../../../base/model/recheck.ts';
 import type { Rollout, Wait } from '../../../base/model/rollout.ts';
@@ -41,7 +42,7 @@ export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (reado
   const metrics: [MetricSpec, MetricState][] = [];
   for (const spec of rollout.plan.metrics) {
     const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
-    if (state !== undefined && !spec.dryRun) metrics.push([spec, state]);
+    if (state !== undefined && !spec.dryRun && isMetricInUse(rollout, spec.name)) metrics.push([spec, state]);
   }
   return metrics;
 };

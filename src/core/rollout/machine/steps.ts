@@ -1,7 +1,7 @@
 import type { CountsByVersion, RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { LatencySpec } from '../../../base/model/metric-spec.ts';
-import { scaleStatistic } from '../../../base/model/query-value.ts';
+import { isMetricInUse, scaleStatistic } from '../../../base/model/query-value.ts';
 import { toReportedCounts, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -55,7 +55,9 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
     verdict,
     endedAt: verdict === 'running' ? null : now,
     metrics: [
-      ...rollout.analysis.metrics.map((metric) => toStepMetric(rollout, metric)),
+      ...rollout.analysis.metrics
+        .filter(({ name }) => isMetricInUse(rollout, name))
+        .map((metric) => toStepMetric(rollout, metric)),
       ...listLogsStepMetrics(rollout),
     ],
   };
