@@ -71,7 +71,8 @@ export const checkStepTable = (summary: string, { rollout, steps }: ClaimedRelea
     for (const [index, { weight, metrics }] of steps.entries()) {
       const metric = findColumnMetric(title, metrics);
       for (const role of ['canary', 'stable'] as const) {
-        const figure = rows[index]?.[role] ?? '';
+        // A query on the whole service has one figure, which `result` gives for both versions.
+        const figure = rows[index]?.[role] || (metric?.[role] === null ? '' : (rows[index]?.stable ?? ''));
         if (metric !== undefined && !isPrintedAs(metric[role], figure))
           faults.push(
             `at ${weight}%, ${title} of ${role} is "${figure}" in the table, and ${metric[role]} in \`result\``,

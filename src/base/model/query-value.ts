@@ -55,8 +55,7 @@ const formatPercent = (percent: number): string => {
 
 const formatMilliseconds = (ms: number): string => {
   if (ms >= 1_000) return formatNumber(ms / 1_000, 's');
-  // A threshold such as 12.5 ms keeps its half.
-  return formatNumber(ms < 10 || Number.isInteger(2 * ms) ? ms : Math.round(ms), 'ms');
+  return formatNumber(ms < 20 ? ms : Math.round(ms), 'ms');
 };
 
 /** Formats a query's value or threshold as a dashboard would, such as `21.2%` or `49 ms`. */

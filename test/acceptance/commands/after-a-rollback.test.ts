@@ -11,17 +11,26 @@ const ERRORS_BY_WORKLOAD_METRIC = `- name: errors
 
 const relabel = [{ source_labels: ['pod'], regex: '(.+)-[^-]+-[^-]+', target_label: 'workload' }];
 
-test(
-  'does not count the errors of a rolled-back canary against the next canary of the same name',
-  inShop({ rps: 50, prometheus: { scrapeIntervalMs: 1_000, relabel } }, async (shop) => {
-    const bad = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_BY_WORKLOAD_METRIC });
-    const fix = await shop.release({ image: GOOD_IMAGE, metrics: ERRORS_BY_WORKLOAD_METRIC });
+const ERRORS_PER_SECOND_METRIC = `- name: errors
+  query: sum(rate(http_requests_total{workload="{{deployment}}", code=~"5.."}[5m]))
+  max: 0.05
+`;
 
-    expect(bad.outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
-    expect(bad.everything).not.toContain('an earlier canary');
-    expect(fix.outputs, fix.stdout).toMatchObject({ status: 'promoted' });
-    expect(fix.result.warnings).toContainEqual(expect.stringContaining('an earlier canary'));
-  }),
+test.each([
+  ['a recognised query', ERRORS_BY_WORKLOAD_METRIC, false],
+  ['a query that Prometheus evaluates', ERRORS_PER_SECOND_METRIC, true],
+])(
+  '%s does not count the errors of a rolled-back canary against the next canary of the same name',
+  (_, metrics, isRangeShortened) =>
+    inShop({ rps: 50, prometheus: { scrapeIntervalMs: 1_000, relabel } }, async (shop) => {
+      const bad = await shop.release({ image: BAD_IMAGE, metrics });
+      const fix = await shop.release({ image: GOOD_IMAGE, metrics });
+
+      expect(bad.outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
+      expect(bad.everything).not.toContain('an earlier canary');
+      expect(fix.outputs, fix.stdout).toMatchObject({ status: 'promoted' });
+      expect(fix.result.warnings.join().includes('an earlier canary')).toBe(isRangeShortened);
+    })(),
 );
 
 test(
