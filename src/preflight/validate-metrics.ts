@@ -246,9 +246,7 @@ const buildStableQueries = (
   const options = { windowMs: Math.max(minWindowMs, shortestIntervalMs), versions: ['stable'] } as const;
   return bindMetricQueries(metrics, workload, cache, target, options).map((query) => {
     const metric = metrics.find(({ name }) => name === query.metric);
-    return query.kind === 'measured' && metric?.kind === 'measured'
-      ? { ...query, thresholds: { min: metric.min, max: metric.max, maxIncrease: metric.maxIncrease } }
-      : query;
+    return query.kind === 'measured' && metric?.kind === 'measured' ? { ...query, thresholds: metric } : query;
   });
 };
 

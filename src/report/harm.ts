@@ -38,7 +38,7 @@ export interface CanaryHarm {
 }
 
 /** True if a query's rollback for hangs rests on clients that gave up, so that no estimate is needed. */
-const wereHangsCounted = (rollout: Rollout): boolean => {
+export const wereHangsCounted = (rollout: Rollout): boolean => {
   const { spec, state } = findMetric(rollout, rollout.reason?.metric);
   const abandoned = sumMatchingCounts(state?.counts?.canary ?? {}, isAbandonedStatus);
   return rollout.reason?.cause === 'unanswered' && findQueryGate(spec) !== null && abandoned > 0;

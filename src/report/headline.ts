@@ -5,6 +5,7 @@ import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { findLostAccess } from '../base/model/lost-access.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import { getMetricEntryName, isOnlyPresetMetricOfKind } from '../base/model/metric-label.ts';
+import { isRouterWatch } from '../base/model/metric-spec.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
@@ -39,6 +40,7 @@ import { buildControlCommandHeadline, buildUnchangedHeadline } from './overview.
 import { buildPlanHeadline, selectRiskiestPlan } from './plan-headline.ts';
 import {
   countSkippedSteps,
+  findMetric,
   findMostUrgentWait,
   formatMetricName,
   formatPausedBy,
@@ -504,8 +506,9 @@ const describeFailedMetric = (rollout: Rollout, name: string, cause?: PresetFail
 
   let symptom = kind === 'latency' ? 'latency too high' : 'error rate too high';
   if (cause !== undefined) symptom = CAUSE_TEXTS[cause];
-  const source = isOnlyPresetMetricOfKind(plan.metrics, name)
-    ? ''
-    : inlineText` (${inlineCode(getMetricEntryName(name))})`;
+  const source =
+    isOnlyPresetMetricOfKind(plan.metrics, name) || isRouterWatch(findMetric(rollout, name).spec)
+      ? ''
+      : inlineText` (${inlineCode(getMetricEntryName(name))})`;
   return inlineText`${symptom}${source}${restartNote}`;
 };

@@ -20,6 +20,7 @@ import {
   type VersionFigures,
 } from './comparison.ts';
 import { truncateWithEllipsis } from './escape.ts';
+import { wereHangsCounted } from './harm.ts';
 import { boldText, EMPTY_INLINE_TEXT, type InlineText, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatDurationProgress, formatHoldDuration } from './numbers.ts';
@@ -81,7 +82,7 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
   const blocks = rows.length === 0 ? [] : [withNonBreakingUnits(renderMarkdownTable(columns, rows))];
   const notes: InlineText[] = [];
   if (rollout.plan.steps.length > rollout.record.steps.length) notes.push(describeRemainingSteps(rollout));
-  if (rollout.reason?.cause === 'unanswered')
+  if (rollout.reason?.cause === 'unanswered' && !wereHangsCounted(rollout))
     notes.push(inlineText`The figures leave out requests without a response.`);
   if (rollout.analysis.metrics.some(({ lacksLatencyBound }) => lacksLatencyBound))
     notes.push(inlineText`For latency, ${OTHER_BUCKETS_NOTE}.`);

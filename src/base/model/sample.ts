@@ -4,6 +4,7 @@ import type { PlannedProvider } from './buckets.ts';
 import type { MetricEndpoint } from './endpoint.ts';
 import type { GeneratedRequest } from './load.ts';
 import type { LatencySpec } from './metric-spec.ts';
+import type { QueryGate } from './query-gate.ts';
 import type { ReasonCode } from './reason.ts';
 import type { Placeholder } from './spec.ts';
 
@@ -150,11 +151,7 @@ export type BoundQuery = {
        */
       readonly hasPositiveMin?: true;
       /** The thresholds that will apply to the canary. They are set for the pre-flight validation of the query. */
-      readonly thresholds?: {
-        readonly min: number | null;
-        readonly max: number | null;
-        readonly maxIncrease?: number | null;
-      };
+      readonly thresholds?: Pick<QueryGate, 'min' | 'max'> & Partial<QueryGate>;
     }
 );
 

@@ -2,9 +2,9 @@
 
 import type { MetricState } from '../../base/model/metric.ts';
 import { getMetricLabel, isOnlyPresetMetricOfKind } from '../../base/model/metric-label.ts';
-import { isRouterWatch, type LatencySpec, type MetricSpec } from '../../base/model/metric-spec.ts';
+import type { LatencySpec, MetricSpec } from '../../base/model/metric-spec.ts';
 import type { QueryGate, ValueUnit } from '../../base/model/query-gate.ts';
-import { getQueryScope } from '../../base/model/query-value.ts';
+import { getQueryScope, isMetricInUse } from '../../base/model/query-value.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { TimelineSlot } from '../../base/model/timeline.ts';
 import { formatNumber, formatTime } from '../../base/util/format.ts';
@@ -95,9 +95,10 @@ const selectQuantity = (specs: readonly MetricSpec[], spec: MetricSpec, state: M
   return isOnlyPresetMetricOfKind(specs, spec.name) ? quantity : { ...quantity, label: `${quantity.label} · ${name}` };
 };
 
-const listMetricCharts = ({ plan, analysis }: Rollout, axis: ChartTimeAxis): readonly MetricChart[] => {
+const listMetricCharts = (rollout: Rollout, axis: ChartTimeAxis): readonly MetricChart[] => {
+  const { plan, analysis } = rollout;
   const charts: MetricChart[] = [];
-  for (const spec of plan.metrics.filter((metric) => !isRouterWatch(metric))) {
+  for (const spec of plan.metrics.filter(({ name }) => isMetricInUse(rollout, name))) {
     const state = analysis.metrics.find(({ name }) => name === spec.name);
     if (state?.timeline === undefined) continue;
     const { label, getValue, thresholds = [], isNear100Percent = false } = selectQuantity(plan.metrics, spec, state);

@@ -2,6 +2,7 @@
 
 import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
+import { formatQueryValue } from '../../../base/model/query-value.ts';
 import { findShortestRange } from '../../../base/promql/ranges.ts';
 import {
   buildRangeQuery,
@@ -197,12 +198,13 @@ const listDifferingLabels = (series: readonly LabelledSeries[]): readonly string
  */
 const checkStableWithinThreshold = (query: MeasuredQuery, value: number, report: ReportFinding): void => {
   const { min = null, max = null } = query.thresholds ?? {};
-  const maxViolation = max !== null && value > max ? `above \`max: ${max}\`` : null;
-  const violation = min !== null && value < min ? `below \`min: ${min}\`` : maxViolation;
+  const format = (number: number): string => formatQueryValue({ unit: null, ...query.thresholds }, number);
+  const maxViolation = max !== null && value > max ? `above ${format(max)}` : null;
+  const violation = min !== null && value < min ? `below ${format(min)}` : maxViolation;
   if (violation === null) return;
   report('query-stable-beyond-threshold', {
     where: formatMetricFindingLocation(query),
-    message: `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
+    message: `Stable already violates the threshold of ${formatMetricFindingLocation(query)}: ${format(value)} is ${violation}. A canary that behaves the same will be rolled back.`,
     advice: "Check the threshold, and that it uses the query's unit.",
   });
 };
