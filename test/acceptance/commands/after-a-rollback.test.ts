@@ -11,14 +11,12 @@ const ERRORS_BY_WORKLOAD_METRIC = `- name: errors
 
 const relabel = [{ source_labels: ['pod'], regex: '(.+)-[^-]+-[^-]+', target_label: 'workload' }];
 
-const ERRORS_PER_SECOND_METRIC = `- name: errors
-  query: sum(rate(http_requests_total{workload="{{deployment}}", code=~"5.."}[5m]))
-  max: 0.05
-`;
+/** `max` keeps the value, but the query is no longer recognised. */
+const UNRECOGNISED_METRIC = ERRORS_BY_WORKLOAD_METRIC.replace(/sum.*\)/s, 'max($&)');
 
 test.each([
   ['a recognised query', ERRORS_BY_WORKLOAD_METRIC, false],
-  ['a query that Prometheus evaluates', ERRORS_PER_SECOND_METRIC, true],
+  ['a query that Prometheus evaluates', UNRECOGNISED_METRIC, true],
 ])(
   '%s does not count the errors of a rolled-back canary against the next canary of the same name',
   (_, metrics, isRangeShortened) =>
