@@ -125,8 +125,14 @@ const listLimits = (spec: MetricSpec | undefined): readonly string[] => {
 };
 
 /** Returns how far a step's value is within its nearest threshold. It is negative beyond that threshold. */
-const computeMargin = ({ min, max, maxIncrease, maxDecrease }: QueryGate, { canary, stable }: StepMetric): number => {
+const computeMargin = (
+  { min, max, maxIncrease, maxDecrease }: QueryGate,
+  { canary, stable }: StepMetric,
+  hasOneValue: boolean,
+): number => {
   const value = canary ?? stable ?? 0;
+  // A query with one value for both versions is always within a relative threshold.
+  if (min === null && max === null && hasOneValue) return maxIncrease === null ? value : -value;
   const margins = [Number.MAX_VALUE];
   if (min !== null) margins.push(value - min);
   if (max !== null) margins.push(max - value);
@@ -146,7 +152,8 @@ const buildColumnFromSteps = (rollout: Rollout, name: string, spec?: MetricSpec,
       return metric.requests === null ? formatMetricValue(metric[version], metric.unit) : formatRatio(metric[version]);
     });
   const steps = listStepMetrics(rollout, name).filter(({ canary, stable }) => (scopeLabel ? stable : canary) !== null);
-  if (gate !== null) steps.sort((a, b) => computeMargin(gate, b) - computeMargin(gate, a));
+  const hasOneValue = scopeLabel !== undefined;
+  if (gate !== null) steps.sort((a, b) => computeMargin(gate, b, hasOneValue) - computeMargin(gate, a, hasOneValue));
   return {
     name,
     title: truncateWithEllipsis(getMetricTitle(rollout.plan.metrics, name), MAX_NAME_LENGTH),

@@ -2,8 +2,10 @@
 
 import type { MetricState } from '../base/model/metric.ts';
 import { findQueryGate, isComparedWithStable, type MetricSpec } from '../base/model/metric-spec.ts';
+import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
-import { formatQueryValue, getQueryScope } from '../base/model/query-value.ts';
+import { computeQueryValue, formatQueryValue, getQueryScope } from '../base/model/query-value.ts';
+import { getReportedRouteCounts } from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { type InlineText, inlineCode, inlineText, joinInline } from './inline.ts';
 import { findMetric, findStepMetric, getLatestStepRecord } from './subject.ts';
@@ -18,6 +20,18 @@ const findGateWeakness = (spec: MetricSpec, measuredState: MetricState | undefin
   return scope === 'unknown' ? 'is the same for both versions' : null;
 };
 
+/** Failed measurements that were tolerated can add up to a release that is beyond its threshold. */
+const describeToleratedBreach = (rollout: Rollout, name: string): InlineText | null => {
+  const { spec, state } = findMetric(rollout, name);
+  const gate = spec?.kind === 'measured' ? undefined : spec?.gate;
+  const counts = state && getReportedRouteCounts(state);
+  if (gate === undefined || gate.isServiceWide || counts === undefined || !isPromotedOrPassed(rollout.phase))
+    return null;
+  const value = computeQueryValue(gate.formula, counts.canary);
+  if (value === null || (value <= (gate.max ?? value) && value >= (gate.min ?? value))) return null;
+  return inlineText`${inlineCode(name)} was ${formatQueryValue(gate, value)} overall, beyond its threshold`;
+};
+
 /** Returns clauses for the headline. A plan has no `rollout`. */
 export const describeWeakGates = (
   { metrics, analysis }: Pick<Plan, 'metrics' | 'analysis'>,
@@ -27,6 +41,8 @@ export const describeWeakGates = (
   const compared: InlineText[] = [];
   const clauses: InlineText[] = [];
   for (const spec of metrics.filter(({ dryRun }) => !dryRun)) {
+    const breach = rollout && describeToleratedBreach(rollout, spec.name);
+    if (breach) clauses.push(breach);
     const isMeasured = rollout?.record.steps.some((step) => findStepMetric(step, spec.name)?.stable != null);
     const weakness = findGateWeakness(spec, rollout && isMeasured ? findMetric(rollout, spec.name).state : undefined);
     if (weakness !== null)

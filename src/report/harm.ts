@@ -2,13 +2,21 @@
 
 import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
-import { findQueryGate } from '../base/model/metric-spec.ts';
+import { findQueryGate, isRouterWatch, type MetricSpec } from '../base/model/metric-spec.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
 import { isMetricInUse } from '../base/model/query-value.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
-import { getHttpStatusClass, isAbandonedStatus, isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
+import { listExpressionSelectors, parsePromql } from '../base/promql/expression.ts';
+import type { LabelMatcher } from '../base/promql/matcher.ts';
+import {
+  getHttpStatusClass,
+  isAbandonedStatus,
+  isClientAbortStatus,
+  isClientError,
+  isStatusLabel,
+} from '../base/promql/statuses.ts';
 import { formatCount } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { countExpectedRequests, hasUncountedCanaryGap, wereProbesDisproved } from '../core/analysis/figures.ts';
@@ -102,7 +110,20 @@ const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
 const mayCanaryHaveLostPods = ({ reason, analysis }: Rollout): boolean =>
   reason?.code === 'canary-not-ready' || (analysis.pods?.canary.restarts ?? 0) > 0;
 
+/** True for a query about some routes, methods or statuses, which does not count the canary's other requests. */
+const countsOnlySomeRequests = (spec: MetricSpec | undefined): boolean => {
+  if (spec === undefined || spec.kind === 'measured' || spec.gate === undefined || isRouterWatch(spec)) return false;
+  const [selector] = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.requests : spec.histogram));
+  const isNarrowing = ({ label, operator }: LabelMatcher): boolean =>
+    // A query that excludes routes usually excludes the probes.
+    spec.signals?.routeLabels.includes(label)
+      ? !operator.startsWith('!')
+      : isStatusLabel(label) || /method|handler|path|uri/.test(label);
+  return selector?.matchers.some(isNarrowing) === true;
+};
+
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
+  countsOnlySomeRequests(findMetric(rollout, metric.name).spec) ||
   findDelayedErrorProvider(rollout.plan) !== null ||
   metric.hasCounterDrop === true ||
   mayHaveSubtractedFailures(metric) ||

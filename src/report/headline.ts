@@ -311,7 +311,7 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
     case 'left':
       return buildPausedHeadline(rollout, now);
     default:
-      return inlineText`⛔ ${deployment}: halted${rollout.promotion.committedAt === null ? '' : ' while promoting'}: ${describeTrafficSplit(rollout)}${formatReasonSuffix(rollout, now)}`;
+      return inlineText`⛔ ${deployment}: halted${rollout.promotion.committedAt === null ? '' : ' while promoting'}: ${describeTrafficSplit(rollout)}${formatReasonSuffix(rollout, now)}${formatFailedGateSuffix(rollout)}`;
   }
 };
 
@@ -364,7 +364,7 @@ export const formatConcernsSuffix = (members: readonly Rollout[]): InlineText =>
     ]),
   );
 
-/** After a rollback, only a weakness of the metric that caused it matters. */
+/** After a rollback or a halt, only a weakness of the metric that caused it matters. */
 const formatFailedGateSuffix = (rollout: Rollout): InlineText => {
   const metrics = rollout.plan.metrics.filter(({ name }) => name === rollout.reason?.metric);
   return formatWarningsSuffix(describeWeakGates({ ...rollout.plan, metrics }, rollout));
