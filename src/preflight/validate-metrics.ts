@@ -198,11 +198,15 @@ const validateMetricsOnce = async (
   findings.push(...workerFindings.slice(0, 1));
   // All metrics count the same requests, so low traffic is reported only once.
   if (!hasErrors(selectorProblems)) findings.push(...lowTrafficFindings.slice(0, 1));
-  const plannedMetrics = await planHangDetection(result.metrics, calibration, { presets, target, probe: probeMetric });
+  const plannedMetrics = await planHangDetection(metrics, calibration, {
+    presets: input.hasController ? [] : presets,
+    target,
+    probe: probeMetric,
+  });
   return {
     ...result,
     ...calibration,
-    metrics: plannedMetrics,
+    metrics: plannedMetrics.map(withoutPreflightOnlyMetricFields),
     directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
     findings,
   };

@@ -58,7 +58,9 @@ export const applyQuerySanityChecks = (
   for (const [message, rule] of warnings) warn(rule, `: ${message}`);
   // A query that reads the same data for canary and stable only causes a warning. Direct scraping of pods separates the
   // versions anyway, and other metrics may cover the canary.
-  if (!Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder))
+  // Pre-flight turns the canary's name in a `query` into a placeholder.
+  const namesCanary = metric.kind === 'measured' && metric.query.includes('-canary');
+  if (!namesCanary && !Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder))
     warn(
       'query-same-for-both-versions',
       ' reads the same data for canary and stable. Select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`',

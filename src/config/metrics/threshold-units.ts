@@ -77,7 +77,10 @@ const findCertainUnit = ({ tree }: MetricFields): MetricUnit | undefined => {
   const declaredUnit = findUnitByName(label);
   if (label !== '' && declaredUnit === undefined) return undefined;
   const statistic = recogniseQuery(normalisePromql(getScalarText(tree, 'query'), 'expression'))?.formula.statistic;
-  if (statistic === undefined) return declaredUnit;
+  if (statistic === undefined) {
+    const queryUnits = [inferQueryUnit(tree, 'time'), inferQueryUnit(tree, 'bytes')];
+    return declaredUnit ?? queryUnits.find((candidate) => candidate?.determinedBy === 'inferred')?.unit;
+  }
   const queryUnit = inferQueryUnit(tree, statistic === 'quantile' || statistic === 'mean' ? 'time' : 'ratio');
   return queryUnit === null || queryUnit.determinedBy === 'guessed' ? declaredUnit : queryUnit.unit;
 };

@@ -1,6 +1,6 @@
 // Chooses the counters with which a release that has only queries detects hangs.
 
-import type { CountedSpec, MetricSpec, PresetSpec } from '../../base/model/metric-spec.ts';
+import { type CountedSpec, findQueryGate, type MetricSpec, type PresetSpec } from '../../base/model/metric-spec.ts';
 
 import { isPresetCheckEnabled, SIGNALS } from '../../base/model/signals.ts';
 import { hasStickySessions } from '../../base/model/sticky.ts';
@@ -58,23 +58,34 @@ const ROUTER_WATCH: PresetSpec = {
   bound: null,
 };
 
+const isQueryThatDetectsHangs = (metric: MetricSpec): boolean => {
+  if (metric.dryRun || metric.provider !== undefined || metric.metricEndpoint !== undefined) return false;
+  return metric.kind === 'measured'
+    ? !metric.disabledChecks?.includes('unanswered')
+    : isPresetCheckEnabled(metric.signals, 'unanswered');
+};
+
 /**
- * Returns a metric that counts the clients who gave up, if a query detects hangs on the app's counters and the router
- * has metrics too. The app only shows a hang after most of a step without responses, and cannot count those requests.
+ * Returns a metric that counts the clients who gave up, if a release has queries but no preset, and the router has
+ * metrics. The app shows a hang only after most of a step without responses, and cannot count those requests.
  */
 const findRouterWatch = async (
-  metrics: readonly EvidenceSpec[],
+  metrics: readonly MetricSpec[],
   { presets, target, probe }: RouterLookup,
 ): Promise<CountedSpec | null> => {
-  const detector = metrics.find(({ signals, dryRun }) => !dryRun && isPresetCheckEnabled(signals, 'unanswered'));
+  const hasPreset = metrics.some(
+    (metric) => metric.kind !== 'measured' && metric.signals && !metric.gate && !metric.dryRun,
+  );
+  const detector = metrics.find(isQueryThatDetectsHangs);
+  const gate = findQueryGate(detector);
   // One impatient client may stay on the canary with sticky sessions.
-  if (detector?.gate === undefined || detector.signals?.podLabel == null || hasStickySessions(target)) return null;
+  if (hasPreset || detector === undefined || gate === null || hasStickySessions(target)) return null;
   for (const preset of presets) {
     const status = preset.variants.find(({ unansweredStatus }) => unansweredStatus)?.unansweredStatus;
     if (preset.kind === 'application' || status === undefined) continue;
     const spec = { ...ROUTER_WATCH, preset: preset.name, replicaLabels: detector.replicaLabels };
     const [errors] = (await resolvePresets([spec], [preset], target, probe)).metrics;
-    const watch = errors?.kind === 'counted' ? toRouterWatch(errors, status, detector.gate.intervalMs) : null;
+    const watch = errors?.kind === 'counted' ? toRouterWatch(errors, status, gate.intervalMs) : null;
     if (watch !== null) return watch;
   }
   return null;
@@ -125,6 +136,6 @@ export const planHangDetection = async (
     if (calibrated === undefined) return metric;
     return metric.kind === 'measured' ? { ...metric, replacement: calibrated } : calibrated;
   });
-  const watch = await findRouterWatch(calibratedMetrics, lookup);
+  const watch = await findRouterWatch(planned, lookup);
   return watch === null || planned.some(({ name }) => name === watch.name) ? planned : [...planned, watch];
 };

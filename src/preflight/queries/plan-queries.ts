@@ -2,7 +2,7 @@
 
 import { detectRouteLabels, isProbeRoute } from '../../base/model/http-routes.ts';
 import { hasRelativeThreshold, type MeasuredSpec, type MetricSpec } from '../../base/model/metric-spec.ts';
-import { findPlaceholders } from '../../base/model/placeholders.ts';
+import { canQuerySeparateVersions, findPlaceholders } from '../../base/model/placeholders.ts';
 import {
   IMPLAUSIBLE_LATENCY_SECONDS,
   type QueryFormula,
@@ -14,6 +14,7 @@ import { QUERY_SIGNALS, SIGNALS } from '../../base/model/signals.ts';
 import type { Target } from '../../base/model/target.ts';
 import { hasVersionPlaceholder, listExpressionSelectors, parsePromql } from '../../base/promql/expression.ts';
 import { type RecognisedQuery, recogniseQuery } from '../../base/promql/recognise.ts';
+import { listQuerySelectors } from '../../base/promql/selectors.ts';
 import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import { EMPTY_SIGNALS } from '../preset-metrics.ts';
 import { findStatusLabel } from '../preset-signals.ts';
@@ -53,7 +54,9 @@ export const withCanaryNameAsPlaceholder = async (metric: MetricSpec, context: Q
   if (metric.kind !== 'measured' || !isPromqlQuery(metric)) return metric;
   if (!context.canHoldWeight || !isSameForBothVersions(metric, target)) return metric;
   const query = replaceNamesWithPlaceholders(metric.query, target.canaryDeployment, target.canaryService);
-  return query !== metric.query && (await listQuerySeries(query, context)).length > 0 ? { ...metric, query } : metric;
+  // A query that also names stable compares the versions itself, and would go on doing so at weight 0.
+  const namesOnlyCanary = listQuerySelectors(query).every(({ text }) => canQuerySeparateVersions(text, target));
+  return namesOnlyCanary && (await listQuerySeries(query, context)).length > 0 ? { ...metric, query } : metric;
 };
 
 const REQUEST_METRIC = /request|response|http|rpc|api|server|latency/i;
@@ -85,7 +88,9 @@ const buildCounterMetric = (
   series: readonly SeriesLabels[],
   context: QueryContext,
 ): EvidenceSpec => {
-  const { name, onNoData, dryRun, replicaLabels, valueUnit } = metric;
+  const { name, dryRun, replicaLabels, valueUnit } = metric;
+  // A service with `load` may have no users for the counters to count.
+  const onNoData = context.hasGeneratedLoad ? 'ignore' : metric.onNoData;
   const signals = {
     ...EMPTY_SIGNALS,
     podLabel: isSidecarMetric(requests) ? null : findStablePodLabel(series, context),
@@ -127,7 +132,10 @@ const areFixedThresholdsUnreachable = (
     return [0, 1]
       .map((ratio) => scaleStatistic(formula, ratio))
       .every((value) => value >= (min ?? value) && value <= (max ?? value));
-  return (min ?? 0) <= 0 && (isAboveLastBucket || (formula?.statistic === 'mean' && isMeantAsMilliseconds(gate)));
+  // Only a plain quantile is checked against its buckets.
+  const isRequestLatency =
+    formula?.statistic !== 'quantile' && /(?:request|response|latency|http|rpc)\w*_seconds/.test(gate.query);
+  return (min ?? 0) <= 0 && (isAboveLastBucket || (isRequestLatency && isMeantAsMilliseconds(gate)));
 };
 
 const withFlaw = (metric: MeasuredSpec, kind: NonNullable<QueryGate['flaw']>['kind'], query: string): MeasuredSpec => {
@@ -155,7 +163,7 @@ const planPerVersionQuery = async (
   const gate = cannotFail ? withFlaw(metric, 'cannot-fail', metric.query) : metric;
   const selectsPods = findPlaceholders(metric.query).some(({ name }) => name === 'pods');
   const counters = await findCounters(selectsPods ? allowCanaryLabels(metric.query, context) : metric.query, context);
-  if (counters === null || context.hasGeneratedLoad) return gate;
+  if (counters === null || (context.hasGeneratedLoad && !cannotFail)) return gate;
   const counterMetric = buildCounterMetric(gate, counters.recognised, counters.series, context);
   return counterMetric.signals !== undefined || cannotFail ? counterMetric : gate;
 };
@@ -168,7 +176,7 @@ const planSharedQuery = async (
 ): Promise<MetricSpec> => {
   const series = await listQuerySeries(metric.query, context);
   const correctedQuery = metric.dryRun ? null : selectByVersion(metric.query, series, context);
-  const counters = context.hasGeneratedLoad ? null : await findCounters(correctedQuery, context);
+  const counters = await findCounters(correctedQuery, context);
   const readsOnlyStable = !metric.dryRun && context.canHoldWeight && excludesCanaryPods(metric.query, series, context);
   const flawed = withFlaw(
     metric,
@@ -179,7 +187,8 @@ const planSharedQuery = async (
   if (replacement !== null && (readsOnlyStable || (cannotFail && replacement.signals?.podLabel != null)))
     return replacement;
   const podLabel = replacement?.signals?.podLabel;
-  const readsOnlyOwnPods = podLabel != null && areAllFromOwnPods(series, podLabel, context);
+  const readsOnlyOwnPods =
+    !context.hasGeneratedLoad && podLabel != null && areAllFromOwnPods(series, podLabel, context);
   const scopeQuery = buildScopeQuery(metric.query, series, context, counters?.recognised.requests);
   return {
     ...(readsOnlyStable || cannotFail ? flawed : metric),

@@ -27,6 +27,11 @@ const slowerBy = (extraMs: number, forSeconds = Infinity): App => ({
   change: ({ ms }, { isNew, seconds }) => (isNew && seconds < forSeconds ? { ms: ms + extraMs, harmed: true } : null),
 });
 
+const WITH_LOAD: App = {
+  inputs: { load: '- { path: /missing, status: 404 }' },
+  extraRbacRules: [{ apiGroups: [''], resources: ['pods/proxy'], verbs: ['get'] }],
+};
+
 const release = (metrics: readonly object[], app: App = {}, seed = 1) =>
   runWithRealisticApp({ name: 'case', expect: 'limit', rps: 20, errorRate: 0, ...app }, seed, async (sandbox) => {
     const { run, harmed, onNew, seconds } = await sandbox.release({ metrics: stringify(metrics) });
@@ -110,6 +115,29 @@ describe('a recognised query', () => {
     expect(harm).not.toHaveProperty('canaryUnanswered');
   });
 
+  test('warns in the headline if tolerated failures add up to more than the threshold', async () => {
+    const change: App['change'] = (_, { isNew, seconds }) => (isNew && seconds % 120 < 12 ? { code: 500 } : null);
+    const { status, headline } = await release([{ ...errorRate(), name: 'my gate', 'failure-limit': 2 }], { change });
+
+    expect(status).toBe('promoted');
+    expect(headline).toContain('my gate');
+  });
+
+  test('gives the impact as a lower bound if it counts one route', async () => {
+    const { harm } = await release([errorRate(`${PODS}, handler="/cart"`)], answering(500, 0.5));
+
+    expect(harm.isLowerBound).toBe(true);
+  });
+
+  test("does not count the canary's failures for stable if a pattern matches both names", async () => {
+    const { steps } = await release([errorRate('service=~"shop-{{service}}-.*"', TRAEFIK)], {
+      ...answering(500, 1),
+      exporter: 'traefik',
+    });
+
+    expect(steps[0]?.metrics).toMatchObject([{ canary: 1, stable: 0 }]);
+  });
+
   test('does not pass on health probes alone', async () => {
     expect(await release([errorRate()], { rps: 0 })).toMatchObject({
       status: 'rolled-back',
@@ -146,6 +174,43 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
       steps: [{ weight: 5 }],
     });
     expect(good.headline).toContain('my gate');
+  });
+
+  test.each<[string, object, App]>([
+    [
+      'a hang behind a ratio of the whole router',
+      errorRate('service=~".*checkout.*"', TRAEFIK),
+      answering(STATUS_HANGS, 1),
+    ],
+    [
+      'a hang behind a query that is not recognised',
+      { ...quantile(), query: `max(${quantile().query})` },
+      answering(STATUS_HANGS, 1),
+    ],
+    [
+      "errors behind Flagger's pod pattern, with `load`",
+      errorRate(FLAGGER_PODS),
+      { ...answering(500, 0.5), ...WITH_LOAD },
+    ],
+    ['a hang that `load` does not meet', errorRate(), { ...answering(STATUS_HANGS, 1), ...WITH_LOAD }],
+    [
+      'errors behind `max-increase` on the whole router',
+      { ...errorRate('service=~".*checkout.*"', TRAEFIK), max: undefined, 'max-increase': '50%' },
+      answering(500, 0.5),
+    ],
+  ])('rolls back %s', async (_, metric, app) => {
+    expect(await release([metric], { ...app, routerExporter: 'traefik' })).toMatchObject({
+      reasonCode: 'metric-failed',
+      steps: [{ weight: 5 }],
+    });
+  });
+
+  test('names `max: 500` on a latency that is not recognised', async () => {
+    const { headline } = await release([{ name: 'my gate', query: `max(${quantile().query})`, max: 500 }], {
+      routerExporter: 'traefik',
+    });
+
+    expect(headline).toContain('my gate');
   });
 
   test('names a query that is not recognised and reads only stable, and gives the canary no value', async () => {

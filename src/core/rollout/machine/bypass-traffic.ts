@@ -1,4 +1,4 @@
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import { isRouterWatch, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
@@ -33,7 +33,7 @@ const MAX_LOOKBACK_MS: Ms = 5 * 60_000;
  * in time buckets, are skipped.
  */
 const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
-  metrics.find(({ kind, provider }) => kind !== 'measured' && provider === undefined) ?? null;
+  metrics.find((spec) => spec.kind !== 'measured' && spec.provider === undefined && !isRouterWatch(spec)) ?? null;
 
 /**
  * Returns the metric to query for requests that bypass the route. It is queried only while stable is being updated and

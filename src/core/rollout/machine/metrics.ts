@@ -95,7 +95,10 @@ export const recordMetricSamples = (
     };
   });
 
-  let updatedRollout = withQueryAssumptionWarnings(withProviderLagWarning(rollout), samples, now);
+  const measuredSamples = samples.filter((sample) =>
+    results.some(({ metric }) => metric.name === sample.metric && metric.sampledAt === now),
+  );
+  let updatedRollout = withQueryAssumptionWarnings(withProviderLagWarning(rollout), measuredSamples, now);
   updatedRollout = updateRollout(updatedRollout, { analysis: { metrics: results.map(({ metric }) => metric) } });
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
   const podsWithDecreasedCounters = results.flatMap(({ podsWithCounterDrop }) => podsWithCounterDrop);

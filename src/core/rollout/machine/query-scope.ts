@@ -22,7 +22,7 @@ export const recordQueryScopes = (before: Rollout, samples: readonly Sample[]): 
     const sample = samples.find(({ metric }) => metric === toScopeSampleName(spec.name));
     if (spec.kind !== 'measured' || sample?.kind !== 'value') continue;
     const readsCanary = sample.value > 0;
-    const replacement = readsCanary ? toServiceWideReplacement(spec) : spec.replacement;
+    const replacement = readsCanary && spec.flaw === undefined ? toServiceWideReplacement(spec) : spec.replacement;
     if (replacement !== undefined && hasStageFlag(rollout.stage, 'holdsStep'))
       rollout = replaceMetric(rollout, index, replacement);
     else if (readsCanary) rollout = updateMetric(rollout, spec.name, (metric) => ({ ...metric, readsCanary }));
@@ -57,7 +57,7 @@ const replaceMetric = (rollout: Rollout, index: number, spec: MetricSpec): Rollo
 export const isAwaitingQueryScope = (rollout: Rollout, spec: MetricSpec, metric: MetricState): boolean => {
   const { stage, step, plan, traffic } = rollout;
   if (spec.kind !== 'measured' || spec.replacement?.signals?.podLabel == null || metric.readsCanary) return false;
-  if (spec.onNoData === 'ignore') return false;
+  if (spec.replacement.onNoData === 'ignore') return false;
   if (!hasStageFlag(stage, 'holdsStep') || traffic.desired.canary === 0) return false;
   return step === plan.steps.length - 1 || !isLowTrafficStep(rollout, metric);
 };

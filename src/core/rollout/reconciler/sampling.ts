@@ -1,14 +1,16 @@
 import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { bindEndpointPlaceholders, bindEndpointQueryPlaceholders } from '../../../base/model/endpoint-placeholders.ts';
-import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import { findQueryGate, type MeasuredSpec, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import { getStaticPlaceholderValues } from '../../../base/model/placeholder-names.ts';
-import { bindPlaceholders } from '../../../base/model/placeholders.ts';
+import { bindPlaceholders, findPlaceholders } from '../../../base/model/placeholders.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { type BoundQuery, type Sample, toScopeSampleName } from '../../../base/model/sample.ts';
 import type { Placeholder } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
+import { mapQueryMatchers } from '../../../base/promql/expression.ts';
+import { createLabelMatcher, type LabelMatcher } from '../../../base/promql/matcher.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import { buildScrapeTargetSelectors, hasVectorFallback } from '../../../base/promql/scrape-targets.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -126,6 +128,25 @@ const withRolloutQueryOptions = (
   };
 };
 
+const NAME_BEFORE_WILDCARD = /\{\{\s*(?:deployment|service)\s*\}\}-?(?:\.|\[[^\]]*-\])[*+]/;
+
+/** For stable, a pattern such as `{{service}}-.*` also matches the canary, whose name begins with stable's. */
+const withoutCanarySeries = (query: string, target: Target): string => {
+  if (!NAME_BEFORE_WILDCARD.test(query)) return query;
+  const [stable, canary] = VERSIONS.map((version) => getStaticPlaceholderValues(target, version));
+  const excludeCanary = ({ label, operator, value }: LabelMatcher): readonly LabelMatcher[] => {
+    const use = findPlaceholders(value).find(({ name }) => name === 'deployment' || name === 'service');
+    const key = use?.name === 'service' ? 'service' : 'deployment';
+    // Another alternative of the pattern would be excluded too.
+    if (use === undefined || operator !== '=~' || value.includes('|') || !canary?.[key].startsWith(`${stable?.[key]}-`))
+      return [];
+    return [
+      createLabelMatcher(label, '!~', value.slice(0, use.startOffset) + canary[key] + value.slice(use.endOffset)),
+    ];
+  };
+  return mapQueryMatchers(query, (matchers) => [...matchers, ...matchers.flatMap(excludeCanary)]);
+};
+
 /** Lists the `scopeQuery` of each metric that is not known to read the canary yet, as a metric of its own. */
 const listOpenScopeQueries = (metrics: readonly MetricSpec[], { analysis }: Rollout): readonly MetricSpec[] =>
   metrics.flatMap((spec) => {
@@ -174,7 +195,9 @@ export const bindMetricQueries = (
         ...buildMetricQueryForVersion(spec, common, (text) => text, options.rawQueryMode ?? null),
         provider: { ...spec.provider, values },
       };
-    const fillPlaceholders = (text: string): string => bindPlaceholders(text, values);
+    const isStableQuery = version === 'stable' && findQueryGate(spec) !== null;
+    const fillPlaceholders = (text: string): string =>
+      bindPlaceholders(isStableQuery ? withoutCanarySeries(text, target) : text, values);
     const query = withScrapeTargetSelectors(
       buildMetricQueryForVersion(spec, common, fillPlaceholders, options.rawQueryMode ?? null),
       spec,

@@ -11,5 +11,3 @@ with:
       max: 0.05
 users: httproute/web
 ends: rolled-back metric-failed
-rules: [query-same-for-both-versions]
-shows: ["{{pods}}"]
