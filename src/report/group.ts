@@ -10,7 +10,7 @@ import type { Ms } from '../base/util/units.ts';
 import { buildChartSection } from './chart/section.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { countCanaryRequestsAndFailures } from './harm.ts';
-import { formatConcernsSuffix, formatNotAnalysedSuffix } from './headline.ts';
+import { formatConcernsSuffix, formatNotAnalysedSuffix } from './headline-caveats.ts';
 import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, MAX_MESSAGE_LENGTH } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { renderPreviewInstructions } from './preview.ts';

@@ -1,46 +1,41 @@
 import { hasConfigPosition } from '../base/findings/position.ts';
-import type { Concern } from '../base/model/concern.ts';
 import { listMembers } from '../base/model/group.ts';
-import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { findLostAccess } from '../base/model/lost-access.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
-import { getMetricEntryName, isOnlyPresetMetricOfKind } from '../base/model/metric-label.ts';
-import { isRouterWatch } from '../base/model/metric-spec.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
-import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
-import type { Reason } from '../base/model/reason.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
-import type { PresetFailureCause } from '../base/model/signals.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
-import { canAnalyseRequests, findCanaryStartError, formatAllTrafficPhrase } from '../core/rollout/status.ts';
+import { findCanaryStartError, formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { formatTruncatedNameList } from './clusters.ts';
-import { describeControllerStatus } from './controllers/describe.ts';
+import { buildExternalControllerHeadline } from './controllers/headline.ts';
 import { truncateWithEllipsis } from './escape.ts';
-import { describeThresholdFailure, describeWeakGates } from './gates.ts';
+import { formatAbortCause, formatReasonClause, formatReasonSuffix } from './headline-cause.ts';
+import {
+  formatConcernsSuffix,
+  formatFailedGateSuffix,
+  formatLogsOnlySuffix,
+  formatNotAnalysedSuffix,
+  formatSkippedStepsSuffix,
+} from './headline-caveats.ts';
 import {
   type InlineText,
   inlineCode,
   inlineMessage,
   inlineText,
-  joinInline,
-  linkWorkflowRuns,
   toHeadlineClause,
   toMarkdown,
   toPlainText,
 } from './inline.ts';
-import { describeLoadFailure } from './load.ts';
 import { formatUtcTimeToMinute } from './numbers.ts';
 import { summariseStableOutage } from './outage.ts';
 import { buildControlCommandHeadline, buildUnchangedHeadline } from './overview.ts';
 import { buildPlanHeadline, selectRiskiestPlan } from './plan-headline.ts';
 import {
-  countSkippedSteps,
-  findMetric,
   findMostUrgentWait,
   formatMetricName,
   formatPausedBy,
@@ -58,56 +53,6 @@ import {
 } from './subject.ts';
 import { formatOldAndNewVersion, formatRollbackTarget, hasStableOldVersion, isStableOnNewVersion } from './versions.ts';
 import { areAllMetricsPassing, describeHoldReason, formatStepPosition } from './waits.ts';
-
-/**
- * Describes at which weight and after how long a release by Flagger or Argo Rollouts ended. Returns an empty string if
- * no job saw it end, because both are then unknown.
- */
-const describeFinalWeightAndDuration = (rollout: Rollout, now: Ms): string => {
-  if (rollout.controllerState?.wasRecentlyPolled !== true) return '';
-  const step = getLatestStepRecord(rollout);
-  return `${step === null ? '' : ` at ${formatWeight(step.weight)}`} after ${formatDuration(getRolloutElapsedMs(rollout, now))}`;
-};
-
-/**
- * Builds the headline of a release that Flagger or Argo Rollouts runs. `workflowMetricCause` is shown if one of the
- * workflow's own metrics failed.
- */
-const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause: InlineText): InlineText => {
-  const { plan, reason, step, controllerState } = rollout;
-  const name = formatSubjectName(plan.target.deployment, plan.run.cluster);
-  const { newVersion } = formatOldAndNewVersion(plan);
-  const title = plan.controller?.title ?? '';
-  // The name alone does not show that a metric from the workflow failed. A check of Flagger or Argo Rollouts may have
-  // the same name.
-  const isWorkflowMetric =
-    reason !== controllerState?.status.reason &&
-    reason?.code === 'metric-failed' &&
-    plan.metrics.some((metric) => metric.name === reason.metric);
-  const cause =
-    isWorkflowMetric || reason === null ? workflowMetricCause : inlineText`: ${toHeadlineClause(reason.text, now)}`;
-  const stepText = controllerState?.status.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
-  const weakGates = formatWarningsSuffix(describeWeakGates(plan, rollout));
-  const statusText = inlineText`${inlineMessage(describeControllerStatus(rollout))}${stepText}${weakGates}`;
-  switch (rollout.phase) {
-    case 'promoted':
-      return inlineText`🟢 ${name}: ${newVersion} promoted by ${title}${controllerState?.wasRecentlyPolled === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}${weakGates}`;
-    case 'rolled-back':
-      if (reason?.code === 'superseded')
-        return inlineText`⏹️ ${name}: ${newVersion} superseded${describeFinalWeightAndDuration(rollout, now)}${cause}`;
-      return wasRolloutAborted(rollout)
-        ? inlineText`⏹️ ${name}: ${newVersion} aborted${describeFinalWeightAndDuration(rollout, now)}${formatAbortCause(rollout, now)}`
-        : inlineText`🔴 ${name}: ${newVersion} rolled back${describeFinalWeightAndDuration(rollout, now)}${cause}`;
-    case 'rolling-back':
-      return inlineText`${getRollingBackIcon(rollout)} ${name}: rolling back ${newVersion}${cause} · waiting for ${title} to shift traffic back`;
-    case 'halted':
-      return inlineText`⛔ ${name}: ${newVersion} halted: ${toHeadlineClause(reason?.text ?? '', now)}`;
-    case 'left':
-      return inlineText`🟠 ${name}: ${newVersion} is in progress, and no job follows it: ${statusText}`;
-    default:
-      return inlineText`${rollout.control.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${newVersion}: ${statusText}`;
-  }
-};
 
 const listOtherMemberNames = (plan: Plan, members: readonly { readonly plan: Plan }[] = []): readonly string[] =>
   members.map((member) => member.plan.target.deployment).filter((name) => name !== plan.target.deployment);
@@ -158,10 +103,6 @@ export const formatCommitStatusDescription = (subject: ReportSubject, now: Ms, c
 
 const formatDeploymentNameFromPlan = ({ target, run }: Plan): InlineText =>
   formatSubjectName(target.deployment, run.cluster);
-
-/** Formats a reason as a clause of the headline, without its final full stop. */
-const formatReasonClause = (reason: Reason, now: Ms): InlineText =>
-  linkWorkflowRuns(reason.text.replace(/\.$/, ''), now);
 
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
@@ -253,28 +194,6 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
   return inlineText`${shareText}cleaning up`;
 };
 
-/**
- * Formats the rollout's reason for the end of the headline. A failed metric is only named, because its numbers are
- * reported below the headline.
- */
-const formatReasonSuffix = (rollout: Rollout, now: Ms): InlineText => {
-  const { reason, plan } = rollout;
-  if (reason === null) return inlineText``;
-  if (reason.cause === 'oom-killed') return inlineText`: the canary ran out of memory (OOMKilled)`;
-  if (reason.code === 'metric-failed' && reason.metric !== null)
-    return inlineText`: ${describeFailedMetric(rollout, reason.metric, reason.cause)}`;
-  const images = plan.target.images.map(({ image }) => image);
-  return inlineText`: ${toHeadlineClause(reason.text, now, images)}`;
-};
-
-/** Follows the word "aborted", which the reason of an `abort` would repeat. */
-const formatAbortCause = (rollout: Rollout, now: Ms): InlineText => {
-  const sender = rollout.reason?.abortedBy;
-  return sender === undefined
-    ? formatReasonSuffix(rollout, now)
-    : inlineText`, ${toHeadlineClause(`by ${sender}`, now)}`;
-};
-
 const describeTrafficDuringRollback = (rollout: Rollout, from: InlineText): InlineText => {
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText` · ${outage}`;
@@ -323,57 +242,6 @@ const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string)
   if (weight === null) return inlineText`after ${durationText}, before its first step`;
   const share = isCountingMatchStep(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
   return inlineText`${share} after ${durationText}`;
-};
-
-/** Flags a release that was promoted without any analysed step, as with `skip-analysis` or `on-no-data: ignore`. */
-export const formatNotAnalysedSuffix = (rollout: Rollout): string => {
-  const { record, control, checks } = rollout;
-  if (!canAnalyseRequests(rollout)) return ' · requests not analysed';
-  if (checks.load?.answeredAt != null) return '';
-  const stepMetrics = record.steps.flatMap(({ metrics }) => metrics);
-  return stepMetrics.length > 0 && stepMetrics.every(isMetricUnanalysed) && !control.skipsSteps
-    ? ' · not analysed: too little data'
-    : '';
-};
-
-/** Quiet logs do not show that the canary had any requests. */
-const formatLogsOnlySuffix = ({ plan }: Rollout): string =>
-  plan.metrics.length === 0 && plan.load === undefined ? ' · no request metrics, only logs' : '';
-
-const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
-  'stable-degrades': "stable's errors rose with the weight",
-  'route-vanished': 'a route lost its traffic',
-  slower: 'the new version may be slower',
-  'weak-evidence': 'too little evidence to rule out errors',
-  'late-errors': 'errors rose after stable was updated',
-  'stable-slow': 'the updated stable was slow',
-};
-
-const formatWarningsSuffix = (clauses: readonly InlineText[]): InlineText => {
-  const distinct = [...new Map(clauses.map((clause) => [toPlainText(clause), clause])).values()];
-  return distinct.length === 0 ? inlineText`` : inlineText` · ⚠️ ${joinInline(distinct, '; ')}`;
-};
-
-export const formatConcernsSuffix = (members: readonly Rollout[]): InlineText =>
-  formatWarningsSuffix(
-    members.flatMap((member) => [
-      ...(member.analysis.concerns ?? [])
-        .filter(({ kind }) => kind !== 'weak-evidence' || formatNotAnalysedSuffix(member) === '')
-        .map(({ kind }) => inlineText`${CONCERN_TEXTS[kind]}`),
-      ...describeWeakGates(member.plan, member),
-    ]),
-  );
-
-/** After a rollback or a halt, only a weakness of the metric that caused it matters. */
-const formatFailedGateSuffix = (rollout: Rollout): InlineText => {
-  const metrics = rollout.plan.metrics.filter(({ name }) => name === rollout.reason?.metric);
-  return formatWarningsSuffix(describeWeakGates({ ...rollout.plan, metrics }, rollout));
-};
-
-const formatSkippedStepsSuffix = (rollout: Rollout): string => {
-  const count = countSkippedSteps(rollout);
-  if (count === 0) return '';
-  return count === 1 ? ' · 1 step was skipped' : ` · ${count} steps were skipped`;
 };
 
 /**
@@ -477,38 +345,4 @@ const buildRejectedHeadline = (
   const cause =
     outcome.findings.length > 0 ? toHeadlineClause(outcome.reason.text, now) : formatReasonClause(outcome.reason, now);
   return inlineText`⚪ ${name}: nothing was touched: ${cause}`;
-};
-
-const CAUSE_TEXTS: Readonly<Record<PresetFailureCause, string>> = {
-  'client-errors': 'redirects or client errors where stable succeeds',
-  unanswered: 'requests get no response',
-  'no-users': 'the canary serves no users',
-  'per-route': 'one route fails',
-  overload: 'both versions degraded',
-};
-
-/**
- * Describes a failed metric for the headline. The wording depends on its kind, because slow requests and threshold
- * breaches are not errors.
- */
-const describeFailedMetric = (rollout: Rollout, name: string, cause?: PresetFailureCause): InlineText => {
-  const { plan } = rollout;
-  const { pods } = rollout.analysis;
-  const kind = plan.metrics.find((spec) => spec.name === name)?.kind;
-  const hasCrashed = pods !== undefined && pods.canary.restarts >= Math.max(1, pods.canary.readinessFailures);
-  if (kind === undefined && name === PODS_METRIC_NAME)
-    return hasCrashed ? inlineText`its pods keep crashing` : inlineText`its pods keep failing their probes`;
-  if (kind === undefined && name === LOGS_METRIC_NAME) return inlineText`it logs more errors than stable`;
-  if (kind === undefined) return describeLoadFailure(name) ?? inlineText`${inlineCode(name)} is outside its threshold`;
-  const restartNote = hasCrashed && pods.stable.restarts === 0 ? ', and a canary pod restarted' : '';
-  const thresholdFailure = cause === undefined ? describeThresholdFailure(rollout, name) : null;
-  if (thresholdFailure !== null) return inlineText`${thresholdFailure}${restartNote}`;
-
-  let symptom = kind === 'latency' ? 'latency too high' : 'error rate too high';
-  if (cause !== undefined) symptom = CAUSE_TEXTS[cause];
-  const source =
-    isOnlyPresetMetricOfKind(plan.metrics, name) || isRouterWatch(findMetric(rollout, name).spec)
-      ? ''
-      : inlineText` (${inlineCode(getMetricEntryName(name))})`;
-  return inlineText`${symptom}${source}${restartNote}`;
 };

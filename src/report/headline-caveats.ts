@@ -1,0 +1,57 @@
+import type { Concern } from '../base/model/concern.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { canAnalyseRequests } from '../core/rollout/status.ts';
+import { describeWeakGates } from './gates.ts';
+import { type InlineText, inlineText, joinInline, toPlainText } from './inline.ts';
+import { countSkippedSteps, isMetricUnanalysed } from './subject.ts';
+
+/** Flags a release that was promoted without any analysed step, as with `skip-analysis` or `on-no-data: ignore`. */
+export const formatNotAnalysedSuffix = (rollout: Rollout): string => {
+  const { record, control, checks } = rollout;
+  if (!canAnalyseRequests(rollout)) return ' · requests not analysed';
+  if (checks.load?.answeredAt != null) return '';
+  const stepMetrics = record.steps.flatMap(({ metrics }) => metrics);
+  return stepMetrics.length > 0 && stepMetrics.every(isMetricUnanalysed) && !control.skipsSteps
+    ? ' · not analysed: too little data'
+    : '';
+};
+
+/** Quiet logs do not show that the canary had any requests. */
+export const formatLogsOnlySuffix = ({ plan }: Rollout): string =>
+  plan.metrics.length === 0 && plan.load === undefined ? ' · no request metrics, only logs' : '';
+
+const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
+  'stable-degrades': "stable's errors rose with the weight",
+  'route-vanished': 'a route lost its traffic',
+  slower: 'the new version may be slower',
+  'weak-evidence': 'too little evidence to rule out errors',
+  'late-errors': 'errors rose after stable was updated',
+  'stable-slow': 'the updated stable was slow',
+};
+
+export const formatWarningsSuffix = (clauses: readonly InlineText[]): InlineText => {
+  const distinct = [...new Map(clauses.map((clause) => [toPlainText(clause), clause])).values()];
+  return distinct.length === 0 ? inlineText`` : inlineText` · ⚠️ ${joinInline(distinct, '; ')}`;
+};
+
+export const formatConcernsSuffix = (members: readonly Rollout[]): InlineText =>
+  formatWarningsSuffix(
+    members.flatMap((member) => [
+      ...(member.analysis.concerns ?? [])
+        .filter(({ kind }) => kind !== 'weak-evidence' || formatNotAnalysedSuffix(member) === '')
+        .map(({ kind }) => inlineText`${CONCERN_TEXTS[kind]}`),
+      ...describeWeakGates(member.plan, member),
+    ]),
+  );
+
+/** After a rollback or a halt, only a weakness of the metric that caused it matters. */
+export const formatFailedGateSuffix = (rollout: Rollout): InlineText => {
+  const metrics = rollout.plan.metrics.filter(({ name }) => name === rollout.reason?.metric);
+  return formatWarningsSuffix(describeWeakGates({ ...rollout.plan, metrics }, rollout));
+};
+
+export const formatSkippedStepsSuffix = (rollout: Rollout): string => {
+  const count = countSkippedSteps(rollout);
+  if (count === 0) return '';
+  return count === 1 ? ' · 1 step was skipped' : ` · ${count} steps were skipped`;
+};
