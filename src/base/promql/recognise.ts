@@ -86,6 +86,8 @@ const negateMatchers = (matchers: readonly LabelMatcher[]): LabelMatcher | null 
   const [first] = matchers;
   if (first === undefined) return null;
   if (matchers.length > 1 && matchers.some((each) => each.label !== first.label || !isNegative(each))) return null;
+  if (matchers.length === 1 && !first.operator.endsWith('~'))
+    return createLabelMatcher(first.label, isNegative(first) ? '=' : '!=', first.value);
   return createLabelMatcher(first.label, isNegative(first) ? '=~' : '!~', matchers.map(toMatcherPattern).join('|'));
 };
 
@@ -113,9 +115,15 @@ const selectsFailures = (matcher: LabelMatcher): boolean =>
   selectsOnlyErrors(matcher) ||
   (isStatusLabel(matcher.label) && !isNegative(matcher) && matcher.value.startsWith('5'));
 
+/** Histogram buckets are cumulative, so they need one fixed `le`. Sums of seconds or bytes do not count requests. */
+const countsEachRequestOnce = ({ metric, matchers }: SummedRate): boolean => {
+  if (metric.endsWith('_bucket')) return matchers.some(({ label, operator }) => label === 'le' && operator === '=');
+  return !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
+};
+
 const recogniseFailureRatio = (part: SummedRate, total: SummedRate, scale: Scale): RecognisedQuery | null => {
   const filters = listExtraMatchers(part, total);
-  if (/_(?:bucket|sum)$/.test(total.metric) || listExtraMatchers(total, part).length > 0) return null;
+  if (!countsEachRequestOnce(total) || listExtraMatchers(total, part).length > 0) return null;
   if (filters.some((filter) => hasVersionPlaceholder(filter) || part.keepsLabel(filter.label))) return null;
   const requests = formatSelector(total.metric, total.matchers);
   const isSameMetric = part.metric === total.metric;

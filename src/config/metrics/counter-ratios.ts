@@ -9,7 +9,10 @@ import { type LabelMatcher, listMatchersMissingFromSelector } from '../../base/p
 import { COUNTER_FUNCTIONS } from '../../base/promql/ranges.ts';
 import { classifyStatusMatcher, type ResponseOutcome } from '../../base/promql/statuses.ts';
 
-/** A query that provably divides a subset of a counter's series by all of them, such as an error rate. */
+/**
+ * A query that provably divides a subset of a counter's series by all of them, such as an error rate. Thresholds are
+ * rejected on this proof, so it cannot use `recogniseQuery`, which goes by names and ignores a guard's value.
+ */
 export interface CounterRatio {
   /** The query's value when the numerator selects no requests, and when it selects all of them. */
   readonly valueRange: readonly [none: number, all: number];

@@ -10,11 +10,11 @@ test.each([
   ['(<r{code="500"}> or on() vector(0)) / clamp_min(<r>, 1e-9)', 'r{code="500"}', 0, 1],
   ['(<r{code="500"}> or 0 * <r>) / (<r> + 0.0001)', 'r{code="500"}', 0, 1],
   ['<r{code!~"5.*"}> / <r> * 100', 'r{code=~"5.*"}', 100, -100],
-  ['100 - <r{code!="404"}> / <r> * 100', 'r{code=~"404"}', 0, 100],
+  ['100 - <r{code!="404"}> / <r> * 100', 'r{code="404"}', 0, 100],
   ['(<r{code=~"2.."}> / <r> >= 0) or vector(1)', 'r{code!~"2.."}', 1, -1],
   ['<r{code!~"4..", code!~"5.."}> / <r>', 'r{code=~"4..|5.."}', 1, -1],
   ['(<r> - <r{code=~"5.."}>) / <r>', 'r{code=~"5.."}', 1, -1],
-  ['<r{grpc_code="OK"}> / <r>', 'r{grpc_code!~"OK"}', 1, -1],
+  ['<r{grpc_code="OK"}> / <r>', 'r{grpc_code!="OK"}', 1, -1],
   ['<r{code=~"5.."}> / (<r{code=~"5.."}> + <r{code=~"2.."}>)', 'r{code=~"5..", code=~"5..|2.."}', 0, 1],
   ['<r_errors{a="b"}> / <r{a="b"}>', 'r_errors{a="b"}', 0, 1],
 ])('recognises %s as a ratio of the failures %s', (query, failures, offset, factor) => {

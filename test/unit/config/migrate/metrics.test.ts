@@ -130,6 +130,7 @@ describe('convertRatioToErrorCounters', () => {
     [`${bad} / ${total}`, { max: 0 }],
     [`${bad} / ${total}`, { min: 0.1, max: 0.2 }],
     [`${bad} / ${good}`, { max: 0.02 }],
+    [`${bad} by (path) / ${total} by (path)`, { max: 0.02 }],
     [`${bad} / ${total?.replace('1m', '5m')}`, { max: 0.02 }],
     [`${good?.replace('}', ',path="/"}')} / ${total}`, { min: 0.9 }],
   ])('keeps the ratio %s with thresholds %o as a plain query', (query, limits) =>
