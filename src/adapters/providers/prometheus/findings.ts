@@ -2,8 +2,10 @@
 
 import type { Finding, FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
+import { listExpressionSelectors, parsePromql } from '../../../base/promql/expression.ts';
 import type { LabelMatcher } from '../../../base/promql/matcher.ts';
 import { compileSelector, type LabelledSeries, type SelectorText } from '../../../base/promql/selectors.ts';
+import { selectsOnlyErrors } from '../../../base/promql/statuses.ts';
 import { findClosestName } from '../../../base/util/name-suggestions.ts';
 import {
   formatLabelValues,
@@ -178,7 +180,10 @@ const STABLE_VALUE_MATCHER = /=~?\s*"stable"/;
 const buildLabelValueAdvice = (query: BoundQuery, selector: string): string => {
   if (STABLE_VALUE_MATCHER.test(selector))
     return 'If no label distinguishes canary from stable, select each version\'s pods with `pod=~"{{pods}}"`.';
-  return query.kind === 'measured'
+  const mayAwaitFirstError =
+    /error|fail|exception|panic|timeout/i.test(selector) ||
+    listExpressionSelectors(parsePromql(selector)).some(({ matchers }) => matchers.some(selectsOnlyErrors));
+  return query.kind === 'measured' && mayAwaitFirstError
     ? 'Check the label values. If the series only appears after the first error, add `… or vector(0)`.'
     : 'Check the label values, and that stable gets traffic.';
 };
