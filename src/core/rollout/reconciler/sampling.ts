@@ -1,6 +1,6 @@
 import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { bindEndpointPlaceholders, bindEndpointQueryPlaceholders } from '../../../base/model/endpoint-placeholders.ts';
-import { findQueryGate, type MeasuredSpec, type MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { getStaticPlaceholderValues } from '../../../base/model/placeholder-names.ts';
 import { bindPlaceholders, findPlaceholders } from '../../../base/model/placeholders.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -195,9 +195,8 @@ export const bindMetricQueries = (
         ...buildMetricQueryForVersion(spec, common, (text) => text, options.rawQueryMode ?? null),
         provider: { ...spec.provider, values },
       };
-    const isStableQuery = version === 'stable' && findQueryGate(spec) !== null;
     const fillPlaceholders = (text: string): string =>
-      bindPlaceholders(isStableQuery ? withoutCanarySeries(text, target) : text, values);
+      bindPlaceholders(version === 'stable' ? withoutCanarySeries(text, target) : text, values);
     const query = withScrapeTargetSelectors(
       buildMetricQueryForVersion(spec, common, fillPlaceholders, options.rawQueryMode ?? null),
       spec,
