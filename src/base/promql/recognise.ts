@@ -127,7 +127,9 @@ const recogniseFailureRatio = (part: SummedRate, total: SummedRate, scale: Scale
   if (filters.some((filter) => hasVersionPlaceholder(filter) || part.keepsLabel(filter.label))) return null;
   const requests = formatSelector(total.metric, total.matchers);
   const isSameMetric = part.metric === total.metric;
-  if (isSameMetric ? filters.some(selectsFailures) : /error|fail/i.test(part.metric))
+  // django-prometheus counts responses, which have the status, apart from requests.
+  const isResponseCounter = part.metric.split('_responses')[0] === total.metric.split('_requests')[0];
+  if (isSameMetric || isResponseCounter ? filters.some(selectsFailures) : /error|fail/i.test(part.metric))
     return {
       formula: { statistic: 'failure-ratio', ...scale },
       requests,

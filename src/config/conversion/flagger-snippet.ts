@@ -3,6 +3,7 @@
 import { stringify } from 'yaml';
 import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { parsePromql } from '../../base/promql/expression.ts';
+import { recogniseQuery } from '../../base/promql/recognise.ts';
 import { getOwnValue } from '../../base/util/shape.ts';
 import { getScalarText } from '../hints/numbers.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
@@ -23,7 +24,7 @@ const SUCCESS_RATE_METRIC = 'request-success-rate';
 const DURATION_METRIC = 'request-duration';
 /** Stands for a query that the user must supply. It is valid, but matches no series. */
 const MISSING_QUERY = 'max(YOUR_QUERY{pod=~"{{pods}}"})';
-/** A threshold of this many seconds on a quantile was probably copied from `request-duration`, which is in ms. */
+/** A threshold of this many seconds on a quantile or a mean was probably copied from `request-duration`, which is in ms. */
 const MIN_IMPLAUSIBLE_SECONDS = 100;
 
 export const hasAnyKey = (entry: MapTree, ...keys: readonly string[]): boolean =>
@@ -68,6 +69,7 @@ const formatBuiltInMetrics = (metrics: readonly MapTree[]): string => {
     const [min, max] = [Number.parseFloat(readLimit(metric, 'min')), readLimit(metric, 'max')];
     if (getScalarText(metric, 'name') === SUCCESS_RATE_METRIC) {
       if (min > 0 && min < 100) preset.ceiling = `${Number((100 - min).toFixed(6))}%`;
+      if (min === 100) notes.push('To fail on a single error, add a `query` for the error rate with `max: 0`.');
     } else if (Number.parseFloat(max) > 0) {
       preset.bound = Number.isFinite(Number(max)) ? `${max}ms` : max;
       notes.push('Requests above `bound`, a bucket boundary, count as slow. For a fixed limit on p99, add a `query`.');
@@ -133,14 +135,15 @@ const convertLimit = (key: 'min' | 'max', text: string, query: string, notes: st
   const ratioScale = ratio && getRatioOrPercentScale(ratio);
   if (ratioScale === 100) return `${limit}%`;
   if (ratioScale === 1) {
-    if (limit < 1 || (limit === 1 && key === 'min')) return `${roundOffFloatError(limit * 100)}%`;
+    const isSuccessRatio = ratio !== null && getOutcomeThatRaisesRatio(ratio) === 'successes';
+    if (limit < 1 || (limit === 1 && (key === 'min' || isSuccessRatio))) return `${roundOffFloatError(limit * 100)}%`;
     notes.push(`The query returns a ratio from 0 to 1, so ${limit} is taken as a percentage.`);
     return `${limit}%`;
   }
   const timeScale = inferQueryScale(query, 'time');
   if (timeScale === null || timeScale.isGuess) return limit;
   if (timeScale.fullScaleValue !== 1) return `${limit}ms`;
-  if (limit < MIN_IMPLAUSIBLE_SECONDS || !query.startsWith('histogram_quantile')) return `${limit}s`;
+  if (limit < MIN_IMPLAUSIBLE_SECONDS || !/histogram_quantile|_seconds\w*_sum/.test(query)) return `${limit}s`;
   notes.push(`The query returns seconds, but ${limit} is taken as milliseconds.`);
   return `${limit}ms`;
 };
@@ -149,6 +152,8 @@ const chooseExampleThreshold = (query: string): Readonly<Record<string, string>>
   const ratio = parseCounterRatio(parsePromql(query));
   const outcome = ratio && getRatioOrPercentScale(ratio) && getOutcomeThatRaisesRatio(ratio);
   if (outcome !== null) return outcome === 'successes' ? { min: '99%' } : { max: '1%' };
+  const { statistic, factor = 0 } = recogniseQuery(query)?.formula ?? {};
+  if (statistic === 'failure-ratio') return factor < 0 ? { min: '99%' } : { max: '1%' };
   if (inferQueryScale(query, 'time')?.isGuess === false) return { max: '500ms' };
   // The query does not show which direction is worse, and a limit on the wrong one could never fail.
   return { 'max-increase': '20%', 'max-decrease': '20%' };

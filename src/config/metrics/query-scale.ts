@@ -31,7 +31,7 @@ const FACTOR_BY_METRIC_SUFFIX: Readonly<Record<UnitDimension, readonly (readonly
     [/_ratio(?:_sum|_max)?(?::|$)/, 1],
   ],
   time: [
-    [/_seconds(?:_sum|_max)?(?::|$)/, 1],
+    [/_seconds(?:_sum|_max|_by_\w+(?<!_count|_total|_bucket))?(?::|$)/, 1],
     [/_(?:milliseconds|ms)(?:_sum|_max)?(?::|$)/, 1000],
   ],
   bytes: [[/(?:_bytes(?:_total|_sum|_max)?|_memory_rss)(?::|$)/, 1]],

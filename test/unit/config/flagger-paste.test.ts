@@ -68,6 +68,19 @@ const PASTES: readonly (readonly [title: string, text: string, expected: readonl
     [PRESET, { name: 'p99', query: P99, max: '0.3s' }],
   ],
   ['a `templateRef` without its template', toYaml([REFERENCE]), [{ query: MISSING_QUERY, max: 0.3 }]],
+  [
+    "a limit in ms on Django's mean latency",
+    buildInline(
+      ['sum', 'count'].map((part) => `sum(rate(latency_seconds_by_view_${part}{${FLAGGER_PODS}}[1m]))`).join(' / '),
+      { threshold: 500 },
+    ),
+    [{ max: '500ms' }],
+  ],
+  [
+    'a success ratio up to 1',
+    buildInline(buildRatio('!~'), { thresholdRange: { min: 0.99, max: 1 } }),
+    [{ min: '99%', max: '100%' }],
+  ],
   ['a MetricTemplate', toYaml(LATENCY), [{ name: 'latency', query: P99, max: '500ms' }]],
   ["a MetricTemplate's spec", toYaml(LATENCY.spec), [{ query: P99 }]],
   ["a MetricTemplate's spec under its key", toYaml({ spec: LATENCY.spec }), [{ query: P99 }]],

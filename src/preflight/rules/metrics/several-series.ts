@@ -11,6 +11,6 @@ export const suggestQueryAggregation = (query: string): string => {
   if (parts.some((part) => isFunctionCall(part, 'histogram_quantile')))
     return 'Aggregate the buckets by `le` only: histogram_quantile(0.99, sum by (le) (rate(…)))';
   if (parts.some((part) => isBinaryOperation(part, '/') && evaluateConstantExpression(part.args[1]) === null))
-    return `Sum each side before dividing${isGrouped ? ', without `by`' : ''}: sum(…) / sum(…)`;
+    return `Sum each side before dividing${isGrouped ? ', without `by`' : ''}: sum(…) / sum(…)${isGrouped ? '. For the worst group, wrap the query in max(…) or min(…)' : ''}`;
   return 'Aggregate with max(…) or min(…) for the worst series, or sum(…) for the total of all pods';
 };
