@@ -25,8 +25,17 @@ const describeToleratedBreach = (rollout: Rollout, name: string): InlineText | n
   const { spec, state } = findMetric(rollout, name);
   const gate = spec?.kind === 'measured' ? undefined : spec?.gate;
   const counts = state && getReportedRouteCounts(state);
-  if (gate === undefined || gate.isServiceWide || counts === undefined || !isPromotedOrPassed(rollout.phase))
-    return null;
+  if (!isPromotedOrPassed(rollout.phase)) return null;
+  if (gate === undefined || gate.isServiceWide || counts === undefined) {
+    // Such a query has no value for the whole release, and each step shows only the value with which it passed.
+    const count = rollout.record.steps.reduce(
+      (sum, step) => sum + (findStepMetric(step, name)?.failedMeasurements ?? 0),
+      0,
+    );
+    return count === 0
+      ? null
+      : inlineText`${inlineCode(name)} was beyond its threshold ${count === 1 ? 'once' : `${count} times`}`;
+  }
   const value = computeQueryValue(gate.formula, counts.canary);
   if (value === null || (value <= (gate.max ?? value) && value >= (gate.min ?? value))) return null;
   return inlineText`${inlineCode(name)} was ${formatQueryValue(gate, value)} overall, beyond its threshold`;
@@ -73,4 +82,4 @@ export const describeThresholdFailure = (rollout: Rollout, name: string): Inline
 };
 
 export const ROUTER_WATCH_TEXT =
-  'added to detect hangs. It fails if clearly more clients give up on the canary than on stable';
+  'added to detect hangs. It fails if at least 1% of clients give up on the canary, and clearly more than on stable';

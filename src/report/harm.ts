@@ -2,21 +2,13 @@
 
 import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
-import { findQueryGate, isRouterWatch, type MetricSpec } from '../base/model/metric-spec.ts';
+import { findQueryGate, isRouterWatch } from '../base/model/metric-spec.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
-import { isMetricInUse } from '../base/model/query-value.ts';
+import { countsOnlySomeRequests, isMetricInUse } from '../base/model/query-value.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
-import { listExpressionSelectors, parsePromql } from '../base/promql/expression.ts';
-import type { LabelMatcher } from '../base/promql/matcher.ts';
-import {
-  getHttpStatusClass,
-  isAbandonedStatus,
-  isClientAbortStatus,
-  isClientError,
-  isStatusLabel,
-} from '../base/promql/statuses.ts';
+import { getHttpStatusClass, isAbandonedStatus, isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
 import { formatCount } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { countExpectedRequests, hasUncountedCanaryGap, wereProbesDisproved } from '../core/analysis/figures.ts';
@@ -110,18 +102,6 @@ const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
 const mayCanaryHaveLostPods = ({ reason, analysis }: Rollout): boolean =>
   reason?.code === 'canary-not-ready' || (analysis.pods?.canary.restarts ?? 0) > 0;
 
-/** True for a query about some routes, methods or statuses, which does not count the canary's other requests. */
-const countsOnlySomeRequests = (spec: MetricSpec | undefined): boolean => {
-  if (spec === undefined || spec.kind === 'measured' || spec.gate === undefined || isRouterWatch(spec)) return false;
-  const [selector] = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.requests : spec.histogram));
-  const isNarrowing = ({ label, operator }: LabelMatcher): boolean =>
-    // A query that excludes routes usually excludes the probes.
-    spec.signals?.routeLabels.includes(label)
-      ? !operator.startsWith('!')
-      : isStatusLabel(label) || /method|handler|path|uri/.test(label);
-  return selector?.matchers.some(isNarrowing) === true;
-};
-
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   countsOnlySomeRequests(findMetric(rollout, metric.name).spec) ||
   findDelayedErrorProvider(rollout.plan) !== null ||
@@ -137,7 +117,9 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   (metric.scrapedUntil !== undefined && metric.scrapedUntil < getCanaryTrafficEnd(rollout)) ||
   // A router counts a hanging request only when its client gives up. If some clients gave up, more requests may still
   // hang uncounted.
-  sumMatchingCounts(metric.counts?.canary ?? {}, isClientAbortStatus) > 0;
+  rollout.analysis.metrics
+    .filter((other) => other === metric || isRouterWatch(findMetric(rollout, other.name).spec))
+    .some(({ counts }) => sumMatchingCounts(counts?.canary ?? {}, isClientAbortStatus) > 0);
 
 /**
  * Returns the canary's request and failure counts, from the counter metric with the most failures. Returns null if the

@@ -1,4 +1,8 @@
 // Computes and formats the value of a `query` metric.
+
+import { listExpressionSelectors, parsePromql } from '../promql/expression.ts';
+import type { LabelMatcher } from '../promql/matcher.ts';
+import { isStatusLabel } from '../promql/statuses.ts';
 import { formatBytes, formatNumber } from '../util/format.ts';
 import { FAILED_KEY, LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey } from './count-keys.ts';
 import type { MetricState } from './metric.ts';
@@ -114,3 +118,15 @@ export const isMetricInUse = ({ plan, analysis, reason }: Rollout, name: string)
   !isRouterWatch(plan.metrics.find((spec) => spec.name === name)) ||
   reason?.metric === name ||
   analysis.metrics.some((metric) => metric.name === name && metric.verdict.kind === 'failed');
+
+/** True for a query about some routes, methods or statuses, which does not count the canary's other requests. */
+export const countsOnlySomeRequests = (spec: MetricSpec | undefined): boolean => {
+  if (spec === undefined || spec.kind === 'measured' || spec.gate === undefined || isRouterWatch(spec)) return false;
+  const [selector] = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.requests : spec.histogram));
+  const isNarrowing = ({ label, operator }: LabelMatcher): boolean =>
+    // A query that excludes routes usually excludes the probes.
+    spec.signals?.routeLabels.includes(label)
+      ? !operator.startsWith('!')
+      : isStatusLabel(label) || /method|handler|path|uri/.test(label);
+  return selector?.matchers.some(isNarrowing) === true;
+};

@@ -1,7 +1,7 @@
 // Chooses the counters with which a release that has only queries detects hangs.
 
 import { type CountedSpec, findQueryGate, type MetricSpec, type PresetSpec } from '../../base/model/metric-spec.ts';
-
+import { countsOnlySomeRequests } from '../../base/model/query-value.ts';
 import { isPresetCheckEnabled, SIGNALS } from '../../base/model/signals.ts';
 import { hasStickySessions } from '../../base/model/sticky.ts';
 import type { Target } from '../../base/model/target.ts';
@@ -19,7 +19,8 @@ const ERROR_RATIO_PREFERENCE = 2;
 
 /**
  * Leaves `unanswered` on for the query with the most requests. A preset takes precedence over all queries.
- * A second detector would repeat each recheck of the first.
+ * A second detector would repeat each recheck of the first. A query about some routes is never chosen, because a good
+ * version may count their requests under other routes.
  */
 const withOneHangDetector = (
   metrics: readonly EvidenceSpec[],
@@ -30,7 +31,8 @@ const withOneHangDetector = (
     return (calibrations[name]?.history?.requestsPerSecond ?? 1) * (kind === 'counted' ? ERROR_RATIO_PREFERENCE : 1);
   };
   const [detector] = metrics
-    .filter(({ signals, dryRun }) => signals !== undefined && !dryRun)
+    .filter(({ signals, dryRun, gate }) => !dryRun && (gate ? isPresetCheckEnabled(signals, 'unanswered') : signals))
+    .filter((metric) => !countsOnlySomeRequests(metric))
     .sort((a, b) => rank(b) - rank(a));
   return metrics.map((metric) => {
     const { gate, signals } = metric;
@@ -136,6 +138,6 @@ export const planHangDetection = async (
     if (calibrated === undefined) return metric;
     return metric.kind === 'measured' ? { ...metric, replacement: calibrated } : calibrated;
   });
-  const watch = await findRouterWatch(planned, lookup);
+  const watch = await findRouterWatch(metrics, lookup);
   return watch === null || planned.some(({ name }) => name === watch.name) ? planned : [...planned, watch];
 };

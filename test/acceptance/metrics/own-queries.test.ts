@@ -236,3 +236,27 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
     expect(await release([metric], answering(STATUS_HANGS, 1))).toMatchObject({ status: 'rolled-back' });
   });
 });
+
+test('rolls back 4% of hangs, although another query has `unanswered: false`', async () => {
+  const app: App = { ...answering(STATUS_HANGS, 0.04), routerExporter: 'traefik' };
+
+  expect(await release([{ ...errorRate(), unanswered: false }, quantile()], app)).toMatchObject({
+    reasonCode: 'metric-failed',
+  });
+});
+
+test('promotes a version that counts most requests of the queried route under another one', async () => {
+  const { status, warnings } = await release([errorRate(`${PODS}, handler="/cart"`)], {
+    change: ({ route }, { isNew, random }) =>
+      isNew && route === '/cart' && random() < 0.7 ? { route: '/products' } : null,
+  });
+
+  expect([status, warnings]).toEqual(['promoted', []]);
+});
+
+test('names a query that is not recognised if `failure-limit` has tolerated its breaches', async () => {
+  const metric = { name: 'my gate', query: `max(${quantile().query})`, max: '500ms', 'failure-limit': 20 };
+  const { status, headline } = await release([metric], slowerBy(800, 60));
+
+  expect([status, headline]).toEqual(['promoted', expect.stringContaining('my gate')]);
+});

@@ -84,7 +84,7 @@ const checkMissingResponses = (
 };
 
 /** Clients give up on the canary if it has this share of such requests, and clearly this multiple of stable's. */
-const CLIENT_ABORTS = { minShare: 0.05, factor: 3, logOdds: Math.log(1_000) } as const;
+const CLIENT_ABORTS = { minShare: 0.01, factor: 3, logOdds: Math.log(1_000) } as const;
 
 /** A router counts a request that hangs when its client gives up, under a status that a query for 5xx takes for a success. */
 const checkClientAborts = ({ counts, versionUnderTest }: MetricState): MetricVerdict | null => {

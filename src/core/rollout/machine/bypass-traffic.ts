@@ -1,5 +1,6 @@
 import { isRouterWatch, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import { countsOnlySomeRequests } from '../../../base/model/query-value.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -29,11 +30,14 @@ const MIN_BYPASS_REQUESTS = 5;
 const MAX_LOOKBACK_MS: Ms = 5 * 60_000;
 
 /**
- * Returns the first metric that counts requests, or null if there is none. Metrics from a provider that reports late,
+ * Returns the first metric that counts all requests, or null if there is none. Metrics from a provider that reports late,
  * in time buckets, are skipped.
  */
 const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
-  metrics.find((spec) => spec.kind !== 'measured' && spec.provider === undefined && !isRouterWatch(spec)) ?? null;
+  metrics.find(
+    (spec) =>
+      spec.kind !== 'measured' && spec.provider === undefined && !isRouterWatch(spec) && !countsOnlySomeRequests(spec),
+  ) ?? null;
 
 /**
  * Returns the metric to query for requests that bypass the route. It is queried only while stable is being updated and

@@ -2,7 +2,7 @@
 
 import { hasMatchStep, isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { isMetricInUse } from '../../../base/model/query-value.ts';
+import { countsOnlySomeRequests, isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
@@ -49,6 +49,8 @@ const computeCanaryShareOfRequestRate = ({ share, shareMs }: MetricState): numbe
 
 /** Returns the share that the reports show, or null if it could not be measured at the current weight. */
 export const computeObservedShare = (rollout: Rollout): BasisPoints | null => {
+  const source = rollout.plan.metrics.find(({ name }) => name === findTrafficShareMetric(rollout)?.name);
+  if (countsOnlySomeRequests(source)) return null;
   const state = findTrafficShareMetric(rollout);
   return state === undefined ? null : computeMeasuredShare(rollout, state);
 };
