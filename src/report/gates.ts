@@ -28,10 +28,7 @@ const describeToleratedBreach = (rollout: Rollout, name: string): InlineText | n
   if (!isPromotedOrPassed(rollout.phase)) return null;
   if (gate === undefined || gate.isServiceWide || counts === undefined) {
     // Such a query has no value for the whole release, and each step shows only the value with which it passed.
-    const count = rollout.record.steps.reduce(
-      (sum, step) => sum + (findStepMetric(step, name)?.failedMeasurements ?? 0),
-      0,
-    );
+    const count = state?.failedInRollout ?? 0;
     return count === 0
       ? null
       : inlineText`${inlineCode(name)} was beyond its threshold ${count === 1 ? 'once' : `${count} times`}`;

@@ -119,14 +119,23 @@ export const isMetricInUse = ({ plan, analysis, reason }: Rollout, name: string)
   reason?.metric === name ||
   analysis.metrics.some((metric) => metric.name === name && metric.verdict.kind === 'failed');
 
-/** True for a query about some routes, methods or statuses, which does not count the canary's other requests. */
-export const countsOnlySomeRequests = (spec: MetricSpec | undefined): boolean => {
-  if (spec === undefined || spec.kind === 'measured' || spec.gate === undefined || isRouterWatch(spec)) return false;
+const listRequestMatchers = (spec: MetricSpec | undefined): readonly LabelMatcher[] => {
+  if (spec === undefined || spec.kind === 'measured' || spec.gate === undefined || isRouterWatch(spec)) return [];
   const [selector] = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.requests : spec.histogram));
-  const isNarrowing = ({ label, operator }: LabelMatcher): boolean =>
-    // A query that excludes routes usually excludes the probes.
-    spec.signals?.routeLabels.includes(label)
-      ? !operator.startsWith('!')
-      : isStatusLabel(label) || /method|handler|path|uri/.test(label);
-  return selector?.matchers.some(isNarrowing) === true;
+  return selector?.matchers.filter(({ value }) => !/^\/?\.[*+]$/.test(value)) ?? [];
 };
+
+/** True for a query that names its routes or methods. One that excludes routes usually excludes the probes. */
+export const selectsSomeRoutes = (spec: MetricSpec | undefined): boolean => {
+  const routeLabels = spec?.kind === 'measured' ? [] : (spec?.signals?.routeLabels ?? []);
+  return listRequestMatchers(spec).some(
+    ({ label, operator }) =>
+      !operator.startsWith('!') &&
+      (routeLabels.includes(label) || /^(?:(?:\w+_)?method|handler|path|uri)$/.test(label)),
+  );
+};
+
+/** True for a query about some routes, methods or statuses, which does not count the canary's other requests. */
+export const countsOnlySomeRequests = (spec: MetricSpec | undefined): boolean =>
+  selectsSomeRoutes(spec) ||
+  listRequestMatchers(spec).some(({ label }) => isStatusLabel(label) || label.endsWith('method'));

@@ -175,8 +175,6 @@ const stepMetricSchema = z.object({
   requests: buildPerVersionSchema(countSchema).nullable(),
   /** The canary's requests without those that may have been probes. Unset if `requests` includes none. */
   minCanaryUserRequests: countSchema.exactOptional(),
-  /** How often a `query` was beyond its threshold in this step. Unset if it never was. */
-  failedMeasurements: countSchema.exactOptional(),
   /** Each version's failed or slow requests in the step, or null for a `query` that does not count failures. */
   failures: buildPerVersionSchema(countSchema).nullable(),
   /** The step's formatted latency. Only a latency metric without a `query` has it. */

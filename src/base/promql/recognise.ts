@@ -110,9 +110,12 @@ const invertScale = ({ offset, factor, rangeMs }: Scale): Scale => ({
   rangeMs,
 });
 
+const FAILURE_FLAG = /^(?:success(?:=false|!=true)|error(?:=true|!=false)|exception!=none)$/i;
+
 const selectsFailures = (matcher: LabelMatcher): boolean =>
   classifyStatusMatcher(matcher) === 'failures' ||
   selectsOnlyErrors(matcher) ||
+  FAILURE_FLAG.test(`${matcher.label}${matcher.operator}${matcher.value}`) ||
   (isStatusLabel(matcher.label) && !isNegative(matcher) && matcher.value.startsWith('5'));
 
 /** Histogram buckets are cumulative, so they need one fixed `le`. Sums of seconds or bytes do not count requests. */
@@ -129,7 +132,8 @@ const recogniseFailureRatio = (part: SummedRate, total: SummedRate, scale: Scale
   const isSameMetric = part.metric === total.metric;
   // django-prometheus counts responses, which have the status, apart from requests.
   const isResponseCounter = part.metric.split('_responses')[0] === total.metric.split('_requests')[0];
-  if (isSameMetric || isResponseCounter ? filters.some(selectsFailures) : /error|fail/i.test(part.metric))
+  const isErrorCounter = !isSameMetric && /error|fail/i.test(part.metric);
+  if (isErrorCounter || ((isSameMetric || isResponseCounter) && filters.some(selectsFailures)))
     return {
       formula: { statistic: 'failure-ratio', ...scale },
       requests,

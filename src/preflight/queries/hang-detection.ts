@@ -1,7 +1,7 @@
 // Chooses the counters with which a release that has only queries detects hangs.
 
 import { type CountedSpec, findQueryGate, type MetricSpec, type PresetSpec } from '../../base/model/metric-spec.ts';
-import { countsOnlySomeRequests } from '../../base/model/query-value.ts';
+import { selectsSomeRoutes } from '../../base/model/query-value.ts';
 import { isPresetCheckEnabled, SIGNALS } from '../../base/model/signals.ts';
 import { hasStickySessions } from '../../base/model/sticky.ts';
 import type { Target } from '../../base/model/target.ts';
@@ -19,8 +19,8 @@ const ERROR_RATIO_PREFERENCE = 2;
 
 /**
  * Leaves `unanswered` on for the query with the most requests. A preset takes precedence over all queries.
- * A second detector would repeat each recheck of the first. A query about some routes is never chosen, because a good
- * version may count their requests under other routes.
+ * A second detector would repeat each recheck of the first. A query about some routes keeps the check without
+ * being the detector, because it looks only at the clients that gave up.
  */
 const withOneHangDetector = (
   metrics: readonly EvidenceSpec[],
@@ -32,9 +32,10 @@ const withOneHangDetector = (
   };
   const [detector] = metrics
     .filter(({ signals, dryRun, gate }) => !dryRun && (gate ? isPresetCheckEnabled(signals, 'unanswered') : signals))
-    .filter((metric) => !countsOnlySomeRequests(metric))
+    .filter((metric) => !selectsSomeRoutes(metric))
     .sort((a, b) => rank(b) - rank(a));
   return metrics.map((metric) => {
+    if (selectsSomeRoutes(metric)) return metric;
     const { gate, signals } = metric;
     if (metric === detector || gate === undefined || !isPresetCheckEnabled(signals, 'unanswered')) return metric;
     return { ...metric, signals: { ...signals, disabledChecks: [...signals.disabledChecks, 'unanswered'] } };

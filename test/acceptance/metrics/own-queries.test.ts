@@ -260,3 +260,9 @@ test('names a query that is not recognised if `failure-limit` has tolerated its 
 
   expect([status, headline]).toEqual(['promoted', expect.stringContaining('my gate')]);
 });
+
+test('detects hangs with a query whose matchers leave every route in', async () => {
+  const metric = errorRate(`${PODS}, handler=~".*", code!="404"`);
+
+  expect(await release([metric], answering(STATUS_HANGS, 0.8))).toMatchObject({ reasonCode: 'metric-failed' });
+});

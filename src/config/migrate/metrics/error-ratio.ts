@@ -11,6 +11,8 @@ export const convertRatioToErrorCounters = (query: string, { min, max }: Thresho
   const recognised = recogniseQuery(query);
   if (recognised?.failures === undefined || !isSingleSeriesQuery(query)) return null;
   const { formula, requests, failures } = recognised;
+  // Another counter need not count a part of the requests.
+  if (requests.split('{')[0] !== failures.split('{')[0]) return null;
   const bounds = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - formula.offset) / formula.factor);
   const ceiling = Math.max(...bounds);
   if (Math.min(...bounds) > 0 || !(ceiling > 0 && ceiling < 1)) return null;

@@ -5,7 +5,7 @@ import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { isComparedWithStable, isRouterWatch } from '../../../base/model/metric-spec.ts';
-import { countsOnlySomeRequests } from '../../../base/model/query-value.ts';
+import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import { formatProbeCondition, toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
@@ -96,7 +96,7 @@ const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | nul
   // The errors that a query's threshold accepts are no concern.
   const isQuery = plan.metrics.some((spec) => spec.name === metric.name && !isComparedWithStable(spec));
   if (upperBound - computeFailureRatio(isQuery ? canary : stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
-  const isPartial = countsOnlySomeRequests(plan.metrics.find(({ name }) => name === metric.name));
+  const isPartial = selectsSomeRoutes(plan.metrics.find(({ name }) => name === metric.name));
   const scope = isPartial ? ` in "${metric.name}"` : '';
   return {
     kind: 'weak-evidence',

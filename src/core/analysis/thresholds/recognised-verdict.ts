@@ -3,6 +3,7 @@
 import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import { MIN_REQUESTS_FOR_QUERY, type RecognisedGate } from '../../../base/model/query-gate.ts';
+import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import { sumMatchingCounts, sumOverRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
@@ -117,7 +118,10 @@ export const analyseRecognisedQuery = (
     verdicts.push(...comparisons.filter(({ kind }) => kind !== 'pending' && kind !== 'ignored'));
   }
   verdicts.push(gateVerdict);
-  if (metric.versionUnderTest === 'canary' && isPresetCheckEnabled(spec.signals, 'unanswered'))
-    verdicts.push(checkClientAborts(metric), checkMissingResponses(rollout, metric, context));
+  if (metric.versionUnderTest === 'canary' && isPresetCheckEnabled(spec.signals, 'unanswered')) {
+    verdicts.push(checkClientAborts(metric));
+    // A good version may count the requests of some routes under others.
+    if (!selectsSomeRoutes(spec)) verdicts.push(checkMissingResponses(rollout, metric, context));
+  }
   return applyPresetChecks(rollout, spec, metric, findWorstVerdict(verdicts) ?? verdicts[0] ?? gateVerdict);
 };

@@ -1,6 +1,6 @@
 import { isRouterWatch, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
-import { countsOnlySomeRequests } from '../../../base/model/query-value.ts';
+import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -36,7 +36,7 @@ const MAX_LOOKBACK_MS: Ms = 5 * 60_000;
 const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
   metrics.find(
     (spec) =>
-      spec.kind !== 'measured' && spec.provider === undefined && !isRouterWatch(spec) && !countsOnlySomeRequests(spec),
+      spec.kind !== 'measured' && spec.provider === undefined && !isRouterWatch(spec) && !selectsSomeRoutes(spec),
   ) ?? null;
 
 /**

@@ -2,7 +2,7 @@
 
 import { hasMatchStep, isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { countsOnlySomeRequests, isMetricInUse } from '../../../base/model/query-value.ts';
+import { isMetricInUse, selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
@@ -27,7 +27,7 @@ export const listRequestCountMetrics = (rollout: Rollout): readonly MetricState[
     .filter((spec) => spec.kind !== 'measured')
     .filter(({ gate, signals }) => gate === undefined || signals !== undefined)
     .filter(({ name }) => isMetricInUse(rollout, name))
-    .sort((a, b) => rank(a) - rank(b))
+    .sort((a, b) => Number(selectsSomeRoutes(a)) - Number(selectsSomeRoutes(b)) || rank(a) - rank(b))
     .flatMap((spec) => analysis.metrics.filter(({ name }) => name === spec.name));
 };
 
@@ -50,7 +50,7 @@ const computeCanaryShareOfRequestRate = ({ share, shareMs }: MetricState): numbe
 /** Returns the share that the reports show, or null if it could not be measured at the current weight. */
 export const computeObservedShare = (rollout: Rollout): BasisPoints | null => {
   const source = rollout.plan.metrics.find(({ name }) => name === findTrafficShareMetric(rollout)?.name);
-  if (countsOnlySomeRequests(source)) return null;
+  if (selectsSomeRoutes(source)) return null;
   const state = findTrafficShareMetric(rollout);
   return state === undefined ? null : computeMeasuredShare(rollout, state);
 };

@@ -96,7 +96,6 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     verdict: metric.verdict.kind,
     odds: metric.verdict.evidenceScore,
     explanation: metric.verdict.explanation,
-    ...(metric.failedInStep > 0 && { failedMeasurements: metric.failedInStep }),
     ...(spec?.kind === 'latency' && formatStepLatency(spec, metric)),
   };
   if (spec === undefined || spec.kind === 'measured') {

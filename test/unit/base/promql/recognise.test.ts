@@ -17,6 +17,8 @@ test.each([
   ['<r{grpc_code="OK"}> / <r>', 'r{grpc_code!="OK"}', 1, -1],
   ['<r{code=~"5.."}> / (<r{code=~"5.."}> + <r{code=~"2.."}>)', 'r{code=~"5..", code=~"5..|2.."}', 0, 1],
   ['<r_responses{status=~"5.."}> / <r_requests>', 'r_responses{status=~"5.."}', 0, 1],
+  ['<r_responses_failed> / <r_requests>', 'r_responses_failed{}', 0, 1],
+  ['<r{success="true"}> / <r>', 'r{success!="true"}', 1, -1],
   ['<r_errors{a="b"}> / <r{a="b"}>', 'r_errors{a="b"}', 0, 1],
 ])('recognises %s as a ratio of the failures %s', (query, failures, offset, factor) => {
   expect(recogniseQuery(expand(query))).toMatchObject({
