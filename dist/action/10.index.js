@@ -722,6 +722,8 @@ const convertSkipTls = (field) => {
 var query_shape = __webpack_require__(38143);
 // EXTERNAL MODULE: ./lib/config/conversion/version-selectors.js
 var version_selectors = __webpack_require__(66412);
+// EXTERNAL MODULE: ./lib/base/promql/recognise.js
+var recognise = __webpack_require__(7980);
 // EXTERNAL MODULE: ./node_modules/yaml/dist/index.js
 var dist = __webpack_require__(38815);
 // EXTERNAL MODULE: ./lib/config/read.js + 52 modules
@@ -915,116 +917,26 @@ const withFallbackMetricsPreset = (field, rows, address = '') => {
 };
 
 ;// CONCATENATED MODULE: ./lib/config/migrate/metrics/error-ratio.js
-// Recognises a PromQL query that is an error or success ratio of one counter.
 
 
 
-
-const parseCounterRate = (node, query) => {
-    const call = node.getChild('FunctionCallBody')?.getChild('FunctionCall');
-    const selector = call?.getChild('FunctionCallBody')?.getChild('MatrixSelector')?.getChild('VectorSelector');
-    if (selector === null || selector === undefined)
-        return null;
-    const wrapperText = `${query.slice(node.from, selector.from)}${query.slice(selector.to, node.to)}`.replaceAll(' ', '');
-    const metric = (0,version_selectors/* getSyntaxNodeText */.pf)(selector.getChild('Identifier'), query);
-    const isPlainSelector = metric !== '' && !selector.getChild('LabelMatchers')?.getChild('QuotedLabelMatcher');
-    if (!isPlainSelector || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(wrapperText))
-        return null;
-    const matchers = (0,version_selectors/* listLabelMatcherNodes */.Me)(selector).map((matcherNode) => (0,version_selectors/* parseLabelMatcherNode */.uK)(matcherNode, query));
-    return { offset: 0, scale: 1, numerator: { metric, matchers, wrapperText } };
-};
-const multiplyRatioExpressionByConstant = (term, factor) => ({
-    ...term,
-    offset: term.offset * factor,
-    scale: term.scale * factor,
-});
-const applyOperatorToRatioExpressions = (left, operator, right) => {
-    if (left.numerator !== undefined && right.numerator !== undefined) {
-        const isRatio = operator === '/' && [left, right].every(({ offset, denominator }) => offset === 0 && denominator === undefined);
-        return isRatio
-            ? { offset: 0, scale: left.scale / right.scale, numerator: left.numerator, denominator: right.numerator }
-            : null;
-    }
-    if (operator === '*')
-        return left.numerator === undefined
-            ? multiplyRatioExpressionByConstant(right, left.offset)
-            : multiplyRatioExpressionByConstant(left, right.offset);
-    if (operator === '-' && left.numerator === undefined)
-        return { ...multiplyRatioExpressionByConstant(right, -1), offset: left.offset - right.offset };
-    return null;
-};
-/** Matches a guard against missing data or zero traffic, such as `or vector(0)` or `> 0`. */
-const NO_DATA_GUARD_PATTERN = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
-const parsePromqlRatioExpression = (node, query) => {
-    if (node === null)
-        return null;
-    if (node.name === 'ParenExpr')
-        return parsePromqlRatioExpression(node.firstChild, query);
-    if (node.name === 'AggregateExpr')
-        return parseCounterRate(node, query);
-    if (node.name === 'FunctionCall' && (0,version_selectors/* getSyntaxNodeText */.pf)(node.firstChild, query) === 'scalar')
-        return parsePromqlRatioExpression(node.lastChild?.firstChild ?? null, query);
-    const number = parseFiniteNumber((0,version_selectors/* getSyntaxNodeText */.pf)(node, query));
-    if (number !== null)
-        return { offset: number, scale: 0 };
-    const { firstChild: first, lastChild: last } = node;
-    if (node.name !== 'BinaryExpr' || first === null || last === null)
-        return null;
-    const left = parsePromqlRatioExpression(first, query);
-    if (NO_DATA_GUARD_PATTERN.test(query.slice(first.to, node.to).replaceAll(' ', '')))
-        return left;
-    const right = parsePromqlRatioExpression(last, query);
-    if (left === null || right === null)
-        return null;
-    return applyOperatorToRatioExpressions(left, query.slice(first.to, last.from).trim(), right);
-};
-const NEGATED_OPERATORS = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
-const formatSeriesSelector = (metric, matchers) => `${metric}{${[...new Set(matchers.map(version_selectors/* formatSourceLabelMatcher */.Bx))].join(', ')}}`;
 /**
- * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`. Sums of
- * seconds or bytes do not count requests.
- */
-const isRequestCounter = ({ metric, matchers }) => {
-    if (metric.endsWith('_bucket'))
-        return matchers.some(({ label, operator }) => label === 'le' && operator === '=');
-    return !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
-};
-/**
- * Converts a threshold on an error or success ratio of one counter to `requests`, `failures` and `ceiling`. Returns
- * null for any other query.
+ * Converts a threshold on an error or success ratio to `requests`, `failures` and `ceiling`. Returns null for any other
+ * query, and for thresholds that are not an upper limit on failures.
  */
 const convertRatioToErrorCounters = (query, { min, max }) => {
-    const term = parsePromqlRatioExpression((0,query_shape/* parseRootExpression */.mL)(query), query);
-    if (term?.numerator === undefined || term.denominator === undefined || !isRequestCounter(term.denominator))
+    const recognised = (0,recognise/* recogniseQuery */.o)(query);
+    if (recognised?.failures === undefined || !(0,query_shape/* isSingleSeriesQuery */.oJ)(query))
         return null;
-    const { numerator, denominator, offset, scale } = term;
-    const hasMatcher = ({ matchers }, matcher) => matchers.map(version_selectors/* formatSourceLabelMatcher */.Bx).includes((0,version_selectors/* formatSourceLabelMatcher */.Bx)(matcher));
-    const [distinguishingMatcher, ...otherMatchers] = numerator.matchers.filter((matcher) => !hasMatcher(denominator, matcher));
-    const isSubset = numerator.metric === denominator.metric &&
-        numerator.wrapperText === denominator.wrapperText &&
-        denominator.matchers.every((matcher) => hasMatcher(numerator, matcher));
-    if (!isSubset ||
-        distinguishingMatcher === undefined ||
-        distinguishingMatcher.label === 'le' ||
-        distinguishingMatcher.value.includes('{{'))
+    const { formula, requests, failures } = recognised;
+    // Another counter need not count a part of the requests.
+    if (requests.split('{')[0] !== failures.split('{')[0])
         return null;
-    const ratioBounds = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - offset) / scale);
-    const minRatio = Math.min(...ratioBounds);
-    const maxRatio = Math.max(...ratioBounds);
-    const buildCounterConfig = (failures, ceiling) => ({
-        requests: formatSeriesSelector(denominator.metric, denominator.matchers),
-        failures: formatSeriesSelector(denominator.metric, failures),
-        ceiling: formatPercentSetting(100 * ceiling),
-    });
-    // An upper limit on the ratio means that its numerator counts failures. A lower limit means that it counts successes.
-    if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1)
-        return buildCounterConfig(numerator.matchers, maxRatio);
-    if (!(maxRatio >= 1 && minRatio > 0 && minRatio < 1) || otherMatchers.length > 0)
+    const bounds = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - formula.offset) / formula.factor);
+    const ceiling = Math.max(...bounds);
+    if (Math.min(...bounds) > 0 || !(ceiling > 0 && ceiling < 1))
         return null;
-    return buildCounterConfig([
-        ...denominator.matchers,
-        { ...distinguishingMatcher, operator: NEGATED_OPERATORS[distinguishingMatcher.operator] ?? '' },
-    ], 1 - minRatio);
+    return { requests, failures, ceiling: formatPercentSetting(100 * ceiling) };
 };
 
 ;// CONCATENATED MODULE: ./lib/config/migrate/metrics/prometheus.js
@@ -2769,10 +2681,10 @@ const convertArgoCanarySteps = (canary, context) => {
 const RESULT_VALUE = String.raw `result(?:\[0\]|(?:\.\w+)+)?`;
 const NUMBER = String.raw `-?\d*\.?\d+(?:e-?\d+)?`;
 /** Matches the terms of a condition that only check whether there is data, such as `isNaN(result)`. */
-const condition_NO_DATA_GUARD_PATTERN = new RegExp(String.raw `^(?:(?:!|not)?is(?:NaN|Inf|Nil)\(${RESULT_VALUE}\)|len\(result\)[=!<>]+[01]|${RESULT_VALUE}[=!]=nil)$`);
+const NO_DATA_GUARD_PATTERN = new RegExp(String.raw `^(?:(?:!|not)?is(?:NaN|Inf|Nil)\(${RESULT_VALUE}\)|len\(result\)[=!<>]+[01]|${RESULT_VALUE}[=!]=nil)$`);
 const COMPARISON_PATTERN = new RegExp(`^(${RESULT_VALUE})([<>]=?|[=!]=)(${NUMBER})$`);
 const REVERSED_COMPARISON_PATTERN = new RegExp(`^(${NUMBER})([<>])(=?)(${RESULT_VALUE})$`);
-const condition_NEGATED_OPERATORS = {
+const NEGATED_OPERATORS = {
     '<': '>=',
     '<=': '>',
     '>': '<=',
@@ -2824,11 +2736,11 @@ const parseArgoCondition = (condition, isFailureCondition) => {
     const text = normalizeArgoMetricCondition(condition);
     const terms = text.split(/\|\||&&/);
     const comparisons = terms
-        .filter((term) => !condition_NO_DATA_GUARD_PATTERN.test(term))
+        .filter((term) => !NO_DATA_GUARD_PATTERN.test(term))
         .map((term) => COMPARISON_PATTERN.exec(term.replace(REVERSED_COMPARISON_PATTERN, (_, threshold, operator, equal, value) => `${value}${operator === '<' ? '>' : '<'}${equal}${threshold}`)));
     const limits = comparisons.map((comparison) => {
         const [, , operator = '', threshold] = comparison ?? [];
-        return convertComparisonToLimits(isFailureCondition ? (condition_NEGATED_OPERATORS[operator] ?? '') : operator, Number(threshold));
+        return convertComparisonToLimits(isFailureCondition ? (NEGATED_OPERATORS[operator] ?? '') : operator, Number(threshold));
     });
     const limitKeys = limits.flatMap((limit) => Object.keys(limit ?? {}));
     const [value, ...others] = new Set(comparisons.map((comparison) => comparison?.[1]));
