@@ -52,6 +52,8 @@ export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
   readonly scrapedUntil: Ms | null;
   /** Whether requests are missing because a request counter decreased. */
   readonly counterGap: CountingGap;
+  /** True if a new series began with requests, which `readings` then lack. */
+  readonly hasUnreadFirstValues?: boolean;
   readonly failuresByPod: Readonly<Record<string, number>>;
   /** The pods whose counters decreased although they did not restart. */
   readonly podsWithCounterDrop: readonly string[];
@@ -157,6 +159,7 @@ export const countVersionRequests = (
     assumedScrapes,
     scrapedPodCount: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
+    hasUnreadFirstValues: started > 0,
     counterGap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
       keyPrefix: `requests|${version}`,
       decreasesByPod: decreases,

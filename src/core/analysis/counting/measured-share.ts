@@ -84,7 +84,7 @@ const hasClusterChanged = (period: SharePeriod, observation: Observation, ready:
 export const updateShareMeasurement = (
   rollout: Rollout,
   metric: MetricState,
-  polls: Readonly<Record<VersionRole, Pick<PollCounts, 'readings' | 'counterGap'> | null>>,
+  polls: Readonly<Record<VersionRole, Pick<PollCounts, 'readings' | 'counterGap' | 'hasUnreadFirstValues'> | null>>,
 ): MetricState => {
   const { observation, stage } = rollout;
   if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
@@ -105,6 +105,8 @@ export const updateShareMeasurement = (
     for (const { pod, from, to, requests } of polls[version]?.readings ?? []) {
       // A pod's first scrape holds the requests of an unknown length of time.
       const firstScrapeAt = getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) ?? 0;
+      // Its second scrape lacks the requests of the series that began since the first.
+      if (from === firstScrapeAt && polls[version]?.hasUnreadFirstValues) continue;
       if (to > from && from >= Math.max(period.since, firstScrapeAt))
         scrapes.push({ version, pod, from, to, requests });
     }
