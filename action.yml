@@ -106,6 +106,9 @@ inputs:
   skip-analysis:
     description: Whether to shift all traffic as soon as the pods are ready, for a fast rollback or a hotfix.
     required: false
+  require-analysis:
+    description: Whether to fail if a named Deployment is missing, or would change without analysis.
+    required: false
   odds:
     description: How much evidence a rollback needs.
     required: false
@@ -315,6 +318,8 @@ outputs:
     description: The cause, as a stable code for scripts.
   reason:
     description: The cause, as text.
+  analysed:
+    description: "`true` if this run analysed a canary, and otherwise `false`."
   final-weight:
     description: The percentage of traffic on the new version.
   steps-completed:

@@ -104,6 +104,7 @@ const withIneffectiveMetricErrorsAsWarnings = (reader: ConfigReader, warnings: F
 const withSkipAnalysisStep = (inputs: ParsedInputs): ParsedInputs => ({
   ...inputs,
   skipsAnalysis: true,
+  policy: { ...inputs.policy, analysis: 'skipped' },
   steps: [buildSkipAnalysisStep(inputs.splitBy === 'replicas' || inputs.clusterOptions.promoteAt === 'last-step')],
 });
 

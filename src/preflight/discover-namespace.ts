@@ -49,6 +49,8 @@ type DiscoveryResult = Awaited<ReturnType<typeof readObjects>>;
 
 /** Transient errors get this long to clear even with a shorter `ready-timeout`, because a deletion may need it. */
 const MIN_TRANSIENT_WAIT_MS: Ms = 120_000;
+/** A release with `skip-analysis` is urgent, and can go on without a canary. */
+const HOTFIX_WAIT_MS: Ms = 30_000;
 const DISCOVERY_POLL_MS: Ms = 5_000;
 
 /** Returns the first error if all errors are transient, and otherwise null. */
@@ -72,7 +74,7 @@ export const readNamespaceUntilTransientErrorsClear = async (
   const readNamespace = (): Promise<DiscoveryResult> => readObjects(cluster, workload.discoveryReads(request), signal);
   let discovery = await readNamespace();
   if (clock === undefined || log === undefined) return discovery;
-  const waitMs = Math.max(MIN_TRANSIENT_WAIT_MS, readyTimeoutMs);
+  const waitMs = request.skipsAnalysis ? HOTFIX_WAIT_MS : Math.max(MIN_TRANSIENT_WAIT_MS, readyTimeoutMs);
   const deadline = clock.now() + waitMs;
   for (let isLogged = false; discovery.kind === 'read' && !signal.aborted; isLogged = true) {
     const transientError = findTransientError(discovery.cache, workload, request);

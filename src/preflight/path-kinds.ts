@@ -24,6 +24,7 @@ const toServedRouteKind = ({ router, kind, routePrefix }: RouterKind, apiVersion
   routerName: router.name,
   routePrefix,
   routesToService: (object, service) => router.routesToService(object, service),
+  listBackends: router.listBackends,
   ...(router.sharesSplit === undefined ? {} : { sharesSplit: router.sharesSplit }),
   canSplit: (object, service) => router.selectRoutes([object], service).length > 0,
 });

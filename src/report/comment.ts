@@ -138,7 +138,15 @@ const renderWhatToDoNextAdvice = (reason: ReasonCode): string | null => {
 
 /** Builds the report for a first release, which has no canary. Only pods that never became ready are listed. */
 const buildFirstReleaseSections = (
-  { findings, role, subject, status, reason, wholeRelease }: ReportSubject & { readonly kind: 'first-release' },
+  {
+    findings,
+    role,
+    subject,
+    status,
+    reason,
+    wholeRelease,
+    noCanaryCause,
+  }: ReportSubject & { readonly kind: 'first-release' },
   { pods, showsPodLogs }: ReportOptions,
 ): readonly (ReportSection | null)[] => [
   buildReportSection(null, [
@@ -148,6 +156,9 @@ const buildFirstReleaseSections = (
   ]),
   buildReportSection(null, [
     status === 'planned' || isPromotedOrPassed(status) ? null : renderWhatToDoNextAdvice(reason.code),
+    noCanaryCause === 'no-canary' && isPromotedOrPassed(status)
+      ? toMarkdown(inlineText`${inlineMessage(reason.text)}.`)
+      : null,
     status === 'passed' ? NOTHING_TESTED_NOTE : null,
     status === 'rolled-back' ? ROLLBACK_DOCS_HINT : null,
   ]),

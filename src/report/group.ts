@@ -7,10 +7,11 @@ import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatRate, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
+import { findWhyNotAnalysed } from '../core/rollout/status.ts';
 import { buildChartSection } from './chart/section.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { countCanaryRequestsAndFailures } from './harm.ts';
-import { formatConcernsSuffix, formatNotAnalysedSuffix } from './headline-caveats.ts';
+import { formatConcernsSuffix } from './headline-caveats.ts';
 import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, MAX_MESSAGE_LENGTH } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { renderPreviewInstructions } from './preview.ts';
@@ -63,7 +64,7 @@ const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): Inl
   const { phase, promotion, control } = member;
   const weight = `canary at ${formatWeight(getNewVersionWeight(member) ?? 0)}`;
   if (isPromotedOrPassed(phase))
-    return inlineText`🟢 ${phase}${formatNotAnalysedSuffix(member)}${formatConcernsSuffix([member])}`;
+    return inlineText`🟢 ${phase}${findWhyNotAnalysed(member) === null ? '' : ' · not analysed'}${formatConcernsSuffix([member])}`;
   if (phase === 'rolled-back') return describeEndedMember(member, 'rolled back', members);
   if (phase === 'halted') return describeEndedMember(member, `halted with the ${weight}`, members);
   if (phase === 'rolling-back' || promotion.isUndoing) return describeEndedMember(member, 'rolling back', members);

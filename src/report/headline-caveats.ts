@@ -1,20 +1,10 @@
 import type { Concern } from '../base/model/concern.ts';
 import type { Rollout } from '../base/model/rollout.ts';
-import { canAnalyseRequests } from '../core/rollout/status.ts';
+import { describeOutOfService, type PlannedWholeRelease } from '../base/model/whole-release.ts';
+import { findWhyNotAnalysed } from '../core/rollout/status.ts';
 import { describeWeakGates } from './gates.ts';
 import { type InlineText, inlineText, joinInline, toPlainText } from './inline.ts';
-import { countSkippedSteps, isMetricUnanalysed } from './subject.ts';
-
-/** Flags a release that was promoted without any analysed step, as with `skip-analysis` or `on-no-data: ignore`. */
-export const formatNotAnalysedSuffix = (rollout: Rollout): string => {
-  const { record, control, checks } = rollout;
-  if (!canAnalyseRequests(rollout)) return ' · requests not analysed';
-  if (checks.load?.answeredAt != null) return '';
-  const stepMetrics = record.steps.flatMap(({ metrics }) => metrics);
-  return stepMetrics.length > 0 && stepMetrics.every(isMetricUnanalysed) && !control.skipsSteps
-    ? ' · not analysed: too little data'
-    : '';
-};
+import { countSkippedSteps } from './subject.ts';
 
 /** Quiet logs do not show that the canary had any requests. */
 export const formatLogsOnlySuffix = ({ plan }: Rollout): string =>
@@ -38,7 +28,7 @@ export const formatConcernsSuffix = (members: readonly Rollout[]): InlineText =>
   formatWarningsSuffix(
     members.flatMap((member) => [
       ...(member.analysis.concerns ?? [])
-        .filter(({ kind }) => kind !== 'weak-evidence' || formatNotAnalysedSuffix(member) === '')
+        .filter(({ kind }) => kind !== 'weak-evidence' || findWhyNotAnalysed(member) === null)
         .map(({ kind }) => inlineText`${CONCERN_TEXTS[kind]}`),
       ...describeWeakGates(member.plan, member),
     ]),
@@ -54,4 +44,9 @@ export const formatSkippedStepsSuffix = (rollout: Rollout): string => {
   const count = countSkippedSteps(rollout);
   if (count === 0) return '';
   return count === 1 ? ' · 1 step was skipped' : ` · ${count} steps were skipped`;
+};
+
+export const formatOutOfServiceSuffix = (plan: PlannedWholeRelease | undefined): string => {
+  const text = describeOutOfService(plan);
+  return text === null ? '' : ` · ⚠️ with this release, ${text}`;
 };

@@ -10,7 +10,8 @@ import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
-import { findCanaryStartError, formatAllTrafficPhrase } from '../core/rollout/status.ts';
+import { findCanaryStartError, findWhyNotAnalysed, formatAllTrafficPhrase } from '../core/rollout/status.ts';
+import { describeMissingAnalysis } from './analysed.ts';
 import { formatTruncatedNameList } from './clusters.ts';
 import { buildExternalControllerHeadline } from './controllers/headline.ts';
 import { truncateWithEllipsis } from './escape.ts';
@@ -19,7 +20,7 @@ import {
   formatConcernsSuffix,
   formatFailedGateSuffix,
   formatLogsOnlySuffix,
-  formatNotAnalysedSuffix,
+  formatOutOfServiceSuffix,
   formatSkippedStepsSuffix,
 } from './headline-caveats.ts';
 import {
@@ -27,6 +28,7 @@ import {
   inlineCode,
   inlineMessage,
   inlineText,
+  joinInline,
   toHeadlineClause,
   toMarkdown,
   toPlainText,
@@ -51,7 +53,13 @@ import {
   type ReportSubject,
   wasRolloutAborted,
 } from './subject.ts';
-import { formatOldAndNewVersion, formatRollbackTarget, hasStableOldVersion, isStableOnNewVersion } from './versions.ts';
+import {
+  formatOldAndNewVersion,
+  formatRollbackTarget,
+  formatShortImageVersion,
+  hasStableOldVersion,
+  isStableOnNewVersion,
+} from './versions.ts';
 import { areAllMetricsPassing, describeHoldReason, formatStepPosition } from './waits.ts';
 
 const listOtherMemberNames = (plan: Plan, members: readonly { readonly plan: Plan }[] = []): readonly string[] =>
@@ -62,31 +70,34 @@ const formatOtherMembersSuffix = ({ plan, members }: Rollout | PlanDetails): str
   return names.length === 0 ? '' : ` · together with ${formatTruncatedNameList(names)}`;
 };
 
-const formatUnanalysedMembersSuffix = ({ plan, members, phase }: Rollout): string => {
-  const names = listOtherMemberNames(plan, members?.filter(formatNotAnalysedSuffix));
-  return !isPromotedOrPassed(phase) || names.length === 0 ? '' : ` · not analysed: ${formatTruncatedNameList(names)}`;
-};
-
 /**
  * Builds the report's first line, which by itself shows whether the release is fine. `cluster` is the cluster name to
  * use if there is no rollout yet.
  */
-export const buildReportHeadline = (subject: ReportSubject, now: Ms, cluster: string | null = null): InlineText => {
+export const buildReportHeadline = (subject: ReportSubject, now: Ms, cluster: string | null = null): InlineText =>
+  inlineText`${describeOutcome(subject, now, cluster)}${formatMissingAnalysisSuffix(subject)}`;
+
+const formatMissingAnalysisSuffix = (subject: ReportSubject): InlineText => {
+  const text = describeMissingAnalysis(subject);
+  return text === null ? inlineText`` : inlineText` · ${inlineMessage(text)}`;
+};
+
+const describeOutcome = (subject: ReportSubject, now: Ms, cluster: string | null): InlineText => {
   if ('rollout' in subject && subject.rollout.plan.controller !== undefined)
     return buildExternalControllerHeadline(subject.rollout, now, formatReasonSuffix(subject.rollout, now));
   switch (subject.kind) {
     case 'running':
       return inlineText`${buildRunningHeadline(subject.rollout, now)}${formatOtherMembersSuffix(subject.rollout)}`;
     case 'finished':
-      return inlineText`${buildFinishedHeadline(subject.rollout, now)}${formatOtherMembersSuffix(subject.rollout)}${formatUnanalysedMembersSuffix(subject.rollout)}`;
+      return inlineText`${buildFinishedHeadline(subject.rollout, now)}${formatOtherMembersSuffix(subject.rollout)}`;
     case 'unchanged':
       return buildUnchangedHeadline(subject, formatReasonClause(subject.reason, now), cluster);
     case 'planned': {
       const details = selectRiskiestPlan(subject.details);
-      return inlineText`${buildPlanHeadline({ ...subject, details })}${formatOtherMembersSuffix(details)}`;
+      return inlineText`${buildPlanHeadline({ ...subject, details })}${formatOutOfServiceSuffix(details.plan.target.wholeRelease)}${formatOtherMembersSuffix(details)}`;
     }
     case 'first-release':
-      return buildFirstReleaseHeadline(subject, now, cluster);
+      return inlineText`${buildFirstReleaseHeadline(subject, now, cluster)}${formatOutOfServiceSuffix(subject.wholeRelease)}`;
     case 'accepted':
       return buildControlCommandHeadline(subject, now, cluster);
     case 'rejected':
@@ -98,8 +109,14 @@ export const renderHeadlineMarkdown = (subject: ReportSubject, now: Ms, cluster:
   `### ${toMarkdown(buildReportHeadline(subject, now, cluster))}`;
 
 /** Formats the headline as a GitHub commit status description, which is limited to 140 characters. */
-export const formatCommitStatusDescription = (subject: ReportSubject, now: Ms, cluster: string | null = null): string =>
-  truncateWithEllipsis(toPlainText(buildReportHeadline(subject, now, cluster)), 140);
+export const formatCommitStatusDescription = (
+  subject: ReportSubject,
+  now: Ms,
+  cluster: string | null = null,
+): string => {
+  const suffix = truncateWithEllipsis(toPlainText(formatMissingAnalysisSuffix(subject)), 80);
+  return truncateWithEllipsis(toPlainText(describeOutcome(subject, now, cluster)), 140 - suffix.length) + suffix;
+};
 
 const formatDeploymentNameFromPlan = ({ target, run }: Plan): InlineText =>
   formatSubjectName(target.deployment, run.cluster);
@@ -219,12 +236,14 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
-  const caveats = inlineText`${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout) || formatLogsOnlySuffix(rollout)}${formatConcernsSuffix(listMembers(rollout))}`;
+  const isAnalysed = findWhyNotAnalysed(rollout) === null;
+  const outOfService = formatOutOfServiceSuffix(rollout.plan.target.wholeRelease);
+  const caveats = inlineText`${formatSkippedStepsSuffix(rollout)}${outOfService}${isAnalysed ? formatLogsOnlySuffix(rollout) : ''}${formatConcernsSuffix(listMembers(rollout))}`;
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${caveats}`;
+      return inlineText`🟢 ${deployment}: ${newVersion} ${outOfService === '' ? `serves ${formatAllTrafficPhrase(rollout)}` : 'is released'} · ${durationText}${caveats}`;
     case 'passed':
-      return inlineText`🟢 ${deployment}: ${newVersion} ${formatNotAnalysedSuffix(rollout) === '' ? 'passed' : 'ran'} as a canary, and is ready to deploy · ${durationText}${caveats}`;
+      return inlineText`🟢 ${deployment}: ${newVersion} ${isAnalysed ? 'passed' : 'ran'} as a canary, and is ready to deploy · ${durationText}${caveats}`;
     case 'rolled-back':
       return buildRolledBackHeadline(rollout, describeWeightAndTimeAtRollback(rollout, durationText), now);
     case 'left':
@@ -302,13 +321,17 @@ const describeStableVersion = (rollout: Rollout): InlineText => {
 const FIRST_RELEASE_ICONS = { 'rolled-back': '🔴', aborted: '⏹️', halted: '⛔' } as const;
 
 const buildFirstReleaseHeadline = (
-  { status, subject, reason, wholeRelease, isDeployedByOtherTool }: FirstRelease,
+  { status, subject, reason, wholeRelease, isDeployedByOtherTool, noCanaryCause }: FirstRelease,
   now: Ms,
   cluster: string | null,
 ): InlineText => {
   const deployment = formatSubjectName(subject.deployment, cluster);
+  if (noCanaryCause === 'no-canary' && isPromotedOrPassed(status)) {
+    const versions = joinInline([...new Set(subject.images.map(formatShortImageVersion))].map(inlineCode), ', ');
+    return inlineText`🟢 ${deployment}: ${versions} is ${status === 'passed' ? 'left to your deploy command' : 'released'}`;
+  }
   if (status === 'passed') return inlineText`🟢 ${deployment}: no canary ran. ${formatReasonClause(reason, now)}`;
-  if (isDeployedByOtherTool)
+  if (isDeployedByOtherTool || (status === 'planned' && noCanaryCause === 'no-canary'))
     return inlineText`⚪ ${deployment}: plan: no canary would run. ${formatReasonClause(reason, now)}`;
   if (wholeRelease !== undefined && wholeRelease.isFirst !== true) {
     if (status === 'planned')
@@ -324,8 +347,7 @@ const buildFirstReleaseHeadline = (
   }
   if (status === 'planned')
     return inlineText`⚪ ${deployment}: plan: it does not exist yet and would be created without canary analysis`;
-  if (status === 'promoted')
-    return inlineText`🟢 ${deployment}: first release: created and ready, without canary analysis`;
+  if (status === 'promoted') return inlineText`🟢 ${deployment}: first release: created and ready`;
   return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: first release: ${toHeadlineClause(reason.text, now, subject.images)}`;
 };
 

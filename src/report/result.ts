@@ -1,11 +1,13 @@
 import { type Finding, withRuleId } from '../base/findings/finding.ts';
 import type { Forecast, MetricForecast, MetricPowerAnalysis, RegressionFactor } from '../base/model/forecast.ts';
 import { prefixWithDeployment } from '../base/model/group.ts';
+import type { NotAnalysedCause } from '../base/model/not-analysed.ts';
 import type { FirstRelease, ReleaseStatus, RunOutcome } from '../base/model/outcome.ts';
 import { REASONS, type Reason } from '../base/model/reason.ts';
 import type { Rollout, StepRecord } from '../base/model/rollout.ts';
 import { assertNever } from '../base/util/units.ts';
 import { hasStepPassedWithoutData } from '../core/rollout/status.ts';
+import { findWhyRunWasNotAnalysed } from './analysed.ts';
 import { buildHarmOutput, type ResultHarm } from './harm.ts';
 import { buildLoadResultOutput, type ResultLoad } from './load.ts';
 import { formatIsoTimestamp } from './numbers.ts';
@@ -21,6 +23,9 @@ export interface ResultJson {
   readonly status: ReleaseStatus;
   readonly reasonCode: string;
   readonly reason: string;
+  readonly analysed: boolean;
+  /** Why `analysed` is false. Null if it is true. */
+  readonly notAnalysedCause: NotAnalysedCause | null;
   /** The details of the rollout. Null if no rollout was started or planned. */
   readonly rollout: {
     readonly id: string;
@@ -250,12 +255,15 @@ export const buildResultOutput = (
 ): ResultJson => {
   const rollout = outcome.kind === 'finished' ? outcome.rollout : null;
   const { code, text } = getOutcomeReason(outcome);
+  const notAnalysedCause = findWhyRunWasNotAnalysed(outcome);
   const services = listMemberOutcomes(outcome)?.map(buildServiceResult);
   return {
     schemaVersion: 1,
     status: getOutcomeStatus(outcome),
     reasonCode: code,
     reason: text,
+    analysed: notAnalysedCause === null,
+    notAnalysedCause,
     rollout: buildRolloutResult(outcome, cluster),
     steps: rollout?.record.steps.map((step) => buildStepResult(rollout, step)) ?? [],
     harm: buildHarmOutput(rollout),
@@ -286,6 +294,7 @@ export const OUTPUT_NAMES = [
   'status',
   'reason-code',
   'reason',
+  'analysed',
   'final-weight',
   'steps-completed',
   'failed-metric',
@@ -319,6 +328,7 @@ export const buildActionOutputs = (
     status: getOutcomeStatus(outcome),
     'reason-code': code,
     reason: text,
+    analysed: String(findWhyRunWasNotAnalysed(outcome) === null),
     'final-weight': String(getFinalWeightPercent(outcome) ?? ''),
     'steps-completed': String(steps.filter((step) => isStepCompleted(step, getOutcomeStatus(outcome))).length),
     'failed-metric': metric ?? '',

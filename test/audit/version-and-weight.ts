@@ -193,7 +193,11 @@ const checkBackendsExist = (record: WorldRecord, run: RecordedRun): string[] => 
         at >= run.startedAt && kind === 'Service' && `${namespace}/${name}` === service,
     );
   // Like kubectl, `prune` leaves a route that the user has removed together with its Service. A warning names it.
-  const unpruned = readClaimedResult(run)?.findings?.filter(({ rule }) => rule === 'prune-keeps-object') ?? [];
+  // Another one names a route that the user has allowed to break.
+  const unpruned =
+    readClaimedResult(run)?.findings?.filter(({ rule }) =>
+      ['prune-keeps-object', 'traffic-path-broken'].includes(rule),
+    ) ?? [];
   return listMissingBackends(record, run.endedAt, unpruned.map(({ message }) => message).join())
     .filter((service) => !missingBefore.includes(service) && !isDeletedByOthers(service))
     .map((service) => `a route sends users to Service ${service}, which does not exist`);
@@ -236,6 +240,10 @@ const checkRollbackTarget = (record: WorldRecord, run: RecordedRun, state: Clust
     );
     if (
       earlier === released ||
+      // The earlier template may be that of a stuck update, whose old pods still served.
+      listServingPods(before, workload).some(
+        ({ spec }) => listPodImages(spec as RecordedPodSpec).join(', ') === actual,
+      ) ||
       earlier === actual ||
       hasWriteTo(record.foreignWrites, workload, undone.endedAt, run.endedAt)
     )

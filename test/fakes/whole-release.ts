@@ -30,6 +30,7 @@ export const createFakeTools = (respond: (program: Program, args: readonly strin
 /** Creates the `Application` of a job without `helm`, `apply` or `followers`. */
 export const createEmptyApplication = (cluster: Cluster, clock: Clock): WholeRelease =>
   createWholeRelease({
+    routers: [],
     cluster,
     clock,
     spec: undefined,

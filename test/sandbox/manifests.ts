@@ -54,3 +54,14 @@ export const buildShopWithSearch = (tag: string, backend: string): readonly Kube
     ...buildRoutedService('web', tag),
     ...[buildDeploymentManifest(backend, tag), buildServiceManifest(backend), buildRouteManifest('search', backend)],
   ].map((object) => ({ ...object, metadata: { ...object.metadata, labels: { part: 'shop' } } }));
+
+const buildWebPorts = (port: number, targetPort: string) => ({ ports: [{ name: 'http', port, targetPort }] });
+
+/** The Service and the route of `web`, each time with one mistake that fails every request. */
+export const BROKEN_PATHS = {
+  selector: [buildServiceManifest('web', { selector: { app: 'web', tier: 'http' } }), buildRouteManifest('web')],
+  'port name': [buildServiceManifest('web', buildWebPorts(80, 'htp')), buildRouteManifest('web')],
+  'Service port': [buildServiceManifest('web', buildWebPorts(81, 'http')), buildRouteManifest('web')],
+  'route backend': [buildServiceManifest('web'), buildRouteManifest('web', 'wbe')],
+  'route port': [buildServiceManifest('web'), buildRouteManifest('web', 'web', 81)],
+};

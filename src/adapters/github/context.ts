@@ -82,6 +82,7 @@ export const toSavedWorkflowRunInfo = (context: RunContext): RunInfo => ({
   repository: context.repository === null ? null : `${context.repository.owner}/${context.repository.name}`,
   actor: context.actor,
   pullRequest: context.pullRequest,
+  ...(context.attempt !== undefined && { attempt: context.attempt }),
   ...pickRunAttempt(context),
 });
 
@@ -226,18 +227,18 @@ const readUpstreamWorkflowRunNumber = (environment: EnvironmentVariables, run: u
 };
 
 /**
- * Reads the workflow run's number, attempt and step. Returns an empty object if the runner does not provide a run
- * number.
+ * Reads the workflow run's number, attempt and step. If the runner does not provide a run number, only a re-run's
+ * attempt is known.
  */
 export const readWorkflowRunAttempt = (environment: EnvironmentVariables, payload: unknown): RunAttempt => {
   const upstream = getJsonField(payload, 'workflow_run');
   const order =
     readUpstreamWorkflowRunNumber(environment, upstream) ?? readCurrentWorkflowRunNumber(environment, payload);
-  if (order === null) return {};
   // With a `workflow_run` trigger, re-running the upstream workflow starts this workflow again. Both kinds of re-run
   // are deliberate, so both count towards the attempt number.
   const attempt =
     (parsePositiveInteger(environment['GITHUB_RUN_ATTEMPT']) ?? 1) + (getJsonNumber(upstream, 'run_attempt') ?? 1) - 1;
+  if (order === null) return attempt > 1 ? { attempt } : {};
   const step = computeShortHash(
     ['GITHUB_WORKFLOW', 'GITHUB_JOB', 'GITHUB_ACTION'].map((name) => environment[name]).join('/'),
   );

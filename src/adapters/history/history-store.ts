@@ -6,7 +6,7 @@ import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../base/kube/fencing
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../base/kube/managed.ts';
 import { CONFIG_MAP, type KubeObject, type WriteRequest } from '../../base/kube/objects.ts';
 import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
-import type { FailedVersion } from '../../base/model/failed-version.ts';
+import type { PastRelease } from '../../base/model/failed-version.ts';
 import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
 import { asRecord, asString, parseJson } from '../../base/util/shape.ts';
 import { type ReleaseRecord, releaseRecordSchema } from './release-record.ts';
@@ -104,14 +104,11 @@ export const listReleaseRecords = async (
 };
 
 /** A history that cannot be read counts as empty, so that it never blocks a release. */
-export const listFailedVersions = async (
+export const listPastReleases = async (
   cluster: Cluster,
   namespace: string,
   deployment: string,
-): Promise<readonly FailedVersion[]> => {
+): Promise<readonly PastRelease[]> => {
   const records = await listReleaseRecords(cluster, namespace, [deployment], createApiTimeout());
-  if (records.kind !== 'ok') return [];
-  return records.value.flatMap(({ failedVersionHash: hash, finishedAt, reason }) =>
-    hash === undefined ? [] : [{ hash, failedAt: Date.parse(finishedAt), reason }],
-  );
+  return records.kind === 'ok' ? records.value : [];
 };

@@ -288,6 +288,7 @@ const createHttpProxyBackendParser =
     return {
       role: classifyBackend({ name, namespace }, serviceNames),
       name,
+      service: { name, namespace, port: port ?? null },
       pairKey: toCanonicalJson([port ?? null, protocol ?? null]),
       key: toCanonicalJson([name, port ?? null]),
       identityPointers: ['/name', '/port'],

@@ -224,8 +224,15 @@ const createOpenShiftBackendParser =
     const name = asString(entry.name);
     if (name === null) return null;
     const isService = !entry.kind || entry.kind === 'Service';
-    const role = classifyBackend(isService ? { name, namespace } : null, serviceNames);
-    return { role, name, pairKey: '', key: name, identityPointers: ['/name'] };
+    const service = isService ? { name, namespace, port: null } : null;
+    return {
+      role: classifyBackend(service, serviceNames),
+      name,
+      service,
+      pairKey: '',
+      key: name,
+      identityPointers: ['/name'],
+    };
   };
 
 const TO_POINTER = '/spec/to';

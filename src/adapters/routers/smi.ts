@@ -44,6 +44,7 @@ const createTrafficSplitBackendParser =
     return {
       role: classifyBackend({ name, namespace }, serviceNames),
       name,
+      service: { name, namespace, port: null },
       pairKey: '',
       key: name,
       identityPointers: ['/service'],

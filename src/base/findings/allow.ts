@@ -67,3 +67,6 @@ export const checkUnusedAllowEntries = (findings: readonly Finding[], allow: rea
       }),
     );
 };
+
+export const applyAllowInput = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
+  withoutAllowedWarnings(downgradeAllowedErrors(findings, allow), allow);

@@ -25,7 +25,7 @@ export const listChangedPaths = (before: unknown, after: unknown, path: string):
     : [path];
 };
 
-const appendKeyToPath = (path: string, name: string): string =>
+export const appendKeyToPath = (path: string, name: string): string =>
   /[./[\]]/.test(name) ? `${path}[${name}]` : `${path}.${name}`;
 
 /** Returns the `name` of each list element, or null unless every element has a unique name. */

@@ -138,3 +138,9 @@ export const resolveUpdateLimits = (
   const surge = resolveIntOrPercent(strategy.rollingUpdate?.maxSurge, replicas, Math.ceil);
   return { unavailable: unavailable === 0 && surge === 0 ? 1 : unavailable, surge };
 };
+
+export const hasReadyReplicas = (workload: KubeObject): boolean => parseDeployment(workload).status.ready > 0;
+
+/** Returns a ReplicaSet's revision number, or 0 if the annotation is missing. */
+export const getReplicaSetRevision = ({ metadata }: KubeObject): number =>
+  Number(metadata.annotations?.['deployment.kubernetes.io/revision'] ?? 0) || 0;

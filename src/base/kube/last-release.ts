@@ -13,6 +13,8 @@ export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
 
 export interface LastRelease extends RunAttempt {
   readonly isRollback?: true;
+  /** The id of a rollback's run, if its runner does not number its runs. */
+  readonly rollbackRunId?: string;
   /**
    * The run of the last release, for ordering runs. Set if the other fields describe an earlier canary or a rollback.
    */
@@ -48,6 +50,7 @@ export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelea
     ...(templateOnlyAt !== null && { templateOnlyAt }),
     ...(profile.success && { profile: profile.data }),
     ...(fields['isRollback'] === true && { isRollback: true }),
+    ...(typeof fields['rollbackRunId'] === 'string' && { rollbackRunId: fields['rollbackRunId'] }),
     ...(abandoned.length > 0 && { abandoned }),
   };
 };
@@ -57,5 +60,13 @@ export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelea
  */
 export const buildLastRollbackFields = (previous: LastRelease, run: RunAttempt): LastRelease => {
   const releasedBy = previous.releasedBy ?? pickRunAttempt(previous.isRollback ? {} : previous);
-  return { ...pickRunAttempt(run), isRollback: true, ...(releasedBy.order !== undefined && { releasedBy }) };
+  return {
+    ...pickRunAttempt(run),
+    isRollback: true,
+    ...(run.order === undefined && run.id && { rollbackRunId: run.id }),
+    ...(releasedBy.order !== undefined && { releasedBy }),
+  };
 };
+
+export const belongsToWholeRelease = ({ metadata: { annotations = {} } }: KubeObject): boolean =>
+  RELEASE_RECORD_ANNOTATION in annotations || 'meta.helm.sh/release-name' in annotations;

@@ -44,3 +44,13 @@ export const specMentionsService = (object: KubeObject, { namespace, name }: Ser
   );
   return [`"${name}"`, `"${name}.${namespace}`, `"${name}_${namespace}_svc`].some((needle) => text.includes(needle));
 };
+
+/** The Service to which a route sends requests. The port is a number or a name, or null if the route names none. */
+export interface ServiceBackend extends ServiceHost {
+  readonly port: number | string | null;
+}
+
+export const toServiceBackend = (
+  host: ServiceHost | null,
+  port: ServiceBackend['port'] = null,
+): ServiceBackend | null => host && { ...host, port };

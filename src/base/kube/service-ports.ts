@@ -3,10 +3,10 @@ import { asBuiltInKind, type PodSpec, type ServicePort } from './built-in.ts';
 import type { KubeObject } from './objects.ts';
 import { listContainersAndSidecars, listObjectItems } from './pods.ts';
 
-const getServicePorts = (service: KubeObject): readonly ServicePort[] =>
+export const getServicePorts = (service: KubeObject): readonly ServicePort[] =>
   asBuiltInKind('Service', service).spec?.ports ?? [];
 
-const declaresContainerPort = (spec: Partial<PodSpec>, target: string | number, protocol = 'TCP'): boolean =>
+export const declaresContainerPort = (spec: Partial<PodSpec>, target: string | number, protocol = 'TCP'): boolean =>
   listContainersAndSidecars(spec)
     .flatMap(({ ports }) => listObjectItems(ports))
     .some((port) => [port.name, port.containerPort].includes(target) && (port.protocol ?? 'TCP') === protocol);
@@ -38,10 +38,10 @@ export const listRemovedTargetPorts = (
   return removedPorts;
 };
 
-const METRICS_PORT_NAME = /(?:^|-)metrics(?:-|$)/;
+export const isMetricsPort = ({ name }: ServicePort): boolean => /(?:^|-)metrics(?:-|$)/.test(name ?? '');
 
 /** True if the Service's port names suggest that it only serves metrics. Many Helm charts have such a Service. */
 export const isMetricsOnlyService = (service: KubeObject): boolean => {
   const ports = getServicePorts(service);
-  return ports.length > 0 && ports.every(({ name }) => typeof name === 'string' && METRICS_PORT_NAME.test(name));
+  return ports.length > 0 && ports.every(isMetricsPort);
 };

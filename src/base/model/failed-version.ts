@@ -1,17 +1,19 @@
 // Recognises a version whose canary has already failed, for a hook that a deploy tool repeats.
 
 import { computeShortHash } from '../kube/fencing-tokens.ts';
-import type { Ms } from '../util/units.ts';
 import { listMembers } from './group.ts';
 import type { Plan } from './plan.ts';
 import type { ReasonCode } from './reason.ts';
 import type { Rollout } from './rollout.ts';
 import { endsAtVerdict } from './until-verdict.ts';
 
-export interface FailedVersion {
-  readonly hash: string;
-  readonly failedAt: Ms;
+/** An entry of a Deployment's release history. */
+export interface PastRelease {
+  readonly images: readonly string[];
+  readonly status: string;
   readonly reason: string;
+  readonly finishedAt: string;
+  readonly failedVersionHash?: string;
 }
 
 /** After any other end, such as a cancellation or a reverted route, another canary may well pass. */

@@ -1,6 +1,7 @@
 import type { Finding } from '../findings/finding.ts';
 import type { Ms } from '../util/units.ts';
 import type { Forecast } from './forecast.ts';
+import type { NotAnalysedCause } from './not-analysed.ts';
 import type { Plan } from './plan.ts';
 import type { PodDiagnostics } from './pod-diagnostics.ts';
 import type { Reason } from './reason.ts';
@@ -19,6 +20,9 @@ export type ReleaseStatus =
   | 'halted'
   | 'rejected';
 
+/** Why the pods of an existing Deployment have a new version that had no canary, or failed it. */
+export type NoCanaryCause = Extract<NotAnalysedCause, 'no-canary' | 'already-deployed' | 'already-failed'>;
+
 /** How a run ended. The outputs, the exit code and the final report are derived from it. */
 export type RunOutcome =
   /** The run was rejected before it changed anything. Findings that have a position (`at`) are configuration errors. */
@@ -35,6 +39,7 @@ export type RunOutcome =
       readonly subject: ReleaseSubject;
       /** Warnings about changes that the user may have intended, but that were not released. */
       readonly findings: readonly Finding[];
+      readonly noCanaryCause?: NoCanaryCause;
     }
   /**
    * The outcome of `status`, `sweep` or `migrate`, or of a command sent to the job or controller that runs the rollout.
@@ -57,8 +62,8 @@ export type RunOutcome =
   | { readonly kind: 'finished'; readonly rollout: Rollout; readonly diagnostics?: PodDiagnostics };
 
 /**
- * The outcome of a release without a canary. Either the Deployment did not exist yet, or the release does not change
- * stable's pods.
+ * The outcome of a release without a canary. The Deployment did not exist yet, the release does not change its pods, or
+ * no canary could be placed.
  */
 export interface FirstRelease {
   readonly kind: 'first-release';
@@ -81,6 +86,7 @@ export interface FirstRelease {
    * release.
    */
   readonly wholeRelease?: PlannedWholeRelease;
+  readonly noCanaryCause?: NoCanaryCause;
   /** Set with `until: verdict`. */
   readonly isDeployedByOtherTool?: true;
 }

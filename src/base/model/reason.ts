@@ -9,7 +9,8 @@ import { PRESET_FAILURE_CAUSES } from './signals.ts';
 export const REASONS = {
   completed: 'The new version serves all traffic on the route.',
   'canary-passed': 'With `until: verdict`, the canary passed and was removed. Stable was not updated.',
-  'nothing-to-test': 'With `until: verdict`, no canary ran: stable does not exist yet, or its pods do not change.',
+  'nothing-to-test':
+    'With `until: verdict`, no canary ran: stable does not exist yet, its pods do not change, or none could be placed.',
   'already-running': 'Stable already runs this image and is ready.',
   planned: 'The plan was created. Nothing was changed.',
   'metric-failed': 'The canary failed the analysis of a metric.',

@@ -234,6 +234,8 @@ export const policySchema = z.object({
    */
   onFailure: z.literal('hold').exactOptional(),
   approval: approvalSchema,
+  /** Set by `require-analysis` or by `skip-analysis`, which overrides it. */
+  analysis: z.enum(['required', 'skipped']).exactOptional(),
 });
 /** How a rollout handles pauses, approvals, cancellation and a failed canary. */
 export type RolloutPolicy = Infer<typeof policySchema>;

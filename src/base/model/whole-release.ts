@@ -196,8 +196,16 @@ export const wholeReleaseSchema = z.object({
   keyOwner: objectNameSchema.exactOptional(),
   /** The other Deployments that get a new version without a canary. */
   untested: z.array(deploymentVersionSchema).exactOptional(),
+  /** The named Deployments that are new, and so get no canary. */
+  newDeployments: z.array(objectNameSchema).exactOptional(),
+  /** Those of `untested` that serve requests, unless `allow` accepts that. */
+  untestedServices: z.array(objectNameSchema).exactOptional(),
   /** The other Deployments that read a changed ConfigMap or Secret, and are not restarted. */
   staleReaders: z.array(deploymentVersionSchema).exactOptional(),
+  /** The routes and Services that must reach their pods after the last write, except for the listed paths. */
+  trafficCheck: z.object({ entries: z.array(releasedRefSchema), ignoredPaths: z.array(textSchema) }).exactOptional(),
+  /** The named Deployments that get no requests afterwards, on purpose. `why` follows the name in a sentence. */
+  outOfService: z.array(z.object({ deployment: objectNameSchema, why: textSchema })).exactOptional(),
   /** The existing objects, such as a Role, that get the release's additions before the canary starts. */
   extendedObjects: z.array(releasedRefSchema).max(MAX_OBJECT_CHANGES).exactOptional(),
   /** The Services of the canaries' Deployments whose ports change. */
@@ -228,6 +236,8 @@ export const wholeReleaseSchema = z.object({
       revision: countSchema,
       /** The revision that ran when the plan was made. Unset if that is the latest one. */
       installedRevision: countSchema.exactOptional(),
+      /** The upgrades that have failed since the installed revision. */
+      failedRevisions: z.array(countSchema).exactOptional(),
       rollbackTo: countSchema.exactOptional(),
       /** In a rollback, the objects that Helm would delete, and that are marked to be kept while it runs. */
       keptObjects: z.array(releasedRefSchema).exactOptional(),
@@ -414,3 +424,7 @@ export const describeObjectChanges = (plan: PlannedWholeRelease): readonly strin
   if (count > 0) lines.push(`Version labels only: ${count} ${count === 1 ? 'object' : 'objects'}`);
   return lines;
 };
+
+/** Describes the named Deployments that serve no requests after the release. Returns null if all of them do. */
+export const describeOutOfService = (plan: PlannedWholeRelease | undefined): string | null =>
+  plan?.outOfService?.map(({ deployment, why }) => `${deployment} ${why}`).join(', ') ?? null;

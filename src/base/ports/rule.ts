@@ -18,6 +18,7 @@ export interface TrafficPathKind {
    */
   readonly routePrefix: string | null;
   readonly routesToService: TrafficRouter['routesToService'];
+  readonly listBackends?: TrafficRouter['listBackends'];
   readonly sharesSplit?: TrafficRouter['sharesSplit'];
   /** Returns true if the router would accept the object as a route to the Service. */
   readonly canSplit: (object: KubeObject, service: ServiceHost) => boolean;

@@ -2,6 +2,7 @@ import type { Finding } from '../findings/finding.ts';
 import type { FencingGuard } from '../kube/fencing-tokens.ts';
 import type { KubeObject, ObjectCache, Permission, WriteRequest } from '../kube/objects.ts';
 import type { ListRef, ObjectRef, ReadRef, ResourceKind } from '../kube/refs.ts';
+import type { ServiceBackend } from '../kube/service-host.ts';
 import type { Target } from '../model/target.ts';
 import type { RouterCapabilities, Traffic, Verification } from '../model/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';
@@ -127,6 +128,8 @@ export interface TrafficRouter {
    * with weight 0 does not count. Returns null if this router does not handle the object.
    */
   routesToService(object: KubeObject, service: StableService): boolean | null;
+  /** Lists the Services and ports to which the object sends requests, as far as it names them directly. */
+  readonly listBackends?: (object: KubeObject) => readonly ServiceBackend[];
   /**
    * Returns true if splitting one object's traffic also splits the other's, because the controller splits by Service
    * and port. If unset, each object is split independently.

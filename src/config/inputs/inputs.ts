@@ -364,6 +364,15 @@ const INPUT_TABLE = [
         inConfigFile: false,
       }),
       defineInput({
+        name: 'require-analysis',
+        type: 'boolean',
+        allowed: BOOLEAN_CHOICES,
+        defaultValue: 'false',
+        example: 'true',
+        description: 'Whether to fail if a named Deployment is missing, or would change without analysis.',
+        details: '`skip-analysis` overrides it.',
+      }),
+      defineInput({
         name: 'odds',
         type: 'choice',
         allowed: ['strict', 'balanced', 'fast'],

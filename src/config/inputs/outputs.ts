@@ -13,6 +13,7 @@ export const ACTION_OUTPUTS: readonly OutputDefinition[] = [
   },
   { name: 'reason-code', description: 'The cause, as a stable code for scripts.' },
   { name: 'reason', description: 'The cause, as text.' },
+  { name: 'analysed', description: '`true` if this run analysed a canary, and otherwise `false`.' },
   { name: 'final-weight', description: 'The percentage of traffic on the new version.' },
   { name: 'steps-completed', description: 'The number of completed steps.' },
   { name: 'failed-metric', description: 'The metric that triggered the rollback.' },

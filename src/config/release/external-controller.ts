@@ -13,7 +13,17 @@ import { reportIssuesTo } from '../text/reporter.ts';
 const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly InputName[]])[] = [
   [
     "Configure the steps in the controller's resource",
-    ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain', 'skip-analysis'],
+    [
+      'weights',
+      'interval',
+      'steps',
+      'strategy',
+      'keep-stable',
+      'promote-at',
+      'drain',
+      'skip-analysis',
+      'require-analysis',
+    ],
   ],
   [
     "Configure routing in the controller's resource",

@@ -28,6 +28,7 @@ export const readRolloutPolicy = (reader: ConfigReader): RolloutPolicy => {
     holdMs: readDurationInput(reader, 'hold'),
     onCancel: readChoiceInput(reader, 'on-cancel'),
     ...(readChoiceInput(reader, 'on-failure') === 'hold' && { onFailure: 'hold' as const }),
+    ...(readBooleanInput(reader, 'require-analysis') && { analysis: 'required' as const }),
     approval: {
       approvers: approvers === null ? [] : readApproverUsernames(approvers, reader.report),
       selfApproval: readBooleanInput(reader, 'self-approval'),

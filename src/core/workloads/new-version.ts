@@ -8,4 +8,4 @@ export {
   type MovingTag,
   withTagPinnedToDigest,
 } from './deployment/version/moving-tags.ts';
-export { findPreviousReplicaSet } from './deployment/version/version.ts';
+export { findPreviousReplicaSet, findReleasedStable } from './deployment/version/version.ts';

@@ -6,7 +6,7 @@ import { withGuardedDeletes } from '../../adapters/cluster/deletes.ts';
 import { withPolicyLabels } from '../../adapters/cluster/policy-labels.ts';
 import { toSavedWorkflowRunInfo } from '../../adapters/github/context.ts';
 import { createWorkflowsClient, readDispatchableRef } from '../../adapters/github/workflows.ts';
-import { listFailedVersions } from '../../adapters/history/history-store.ts';
+import { listPastReleases } from '../../adapters/history/history-store.ts';
 import { createAuthenticators } from '../../adapters/providers/auth/index.ts';
 import {
   createMetricsProvider,
@@ -154,9 +154,8 @@ export const createCommandAdapters = (
   clock: systemClock,
   openStateStore: (target) => withMaskedSavedState(openRolloutStateStore(cluster, target), run.secrets),
   listOpen: (namespace, signal) => listOpenRollouts(cluster, namespace, signal),
-  ...(isUnattendedPod(run) && {
-    listFailedVersions: (namespace, deployment) => listFailedVersions(cluster, namespace, deployment),
-  }),
+  listPastReleases: (namespace, deployment) => listPastReleases(cluster, namespace, deployment),
+  isUnattended: isUnattendedPod(run),
 });
 
 /** A CI runner may be a pod too, but there a person repeats a job on purpose. */
@@ -217,6 +216,7 @@ export const createHelmOrApplyAdapter = (
   cluster: ConnectedCluster,
 ): WholeRelease =>
   createWholeRelease({
+    routers,
     cluster,
     clock: systemClock,
     spec: spec.wholeRelease,

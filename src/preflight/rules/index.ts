@@ -11,6 +11,7 @@ import { bypassPathsCheck } from './routes/bypass-paths.ts';
 import { consulRegistrationCheck } from './routes/consul.ts';
 import { otherNamespaceCheck } from './routes/other-namespace.ts';
 import { roundingCheck } from './routes/rounding.ts';
+import { stableReachableCheck } from './routes/stable-reachable.ts';
 import { autoscalingCheck } from './workload/autoscaling.ts';
 import { capacityCheck } from './workload/capacity.ts';
 import { hostPortsCheck } from './workload/host-ports.ts';
@@ -50,4 +51,5 @@ export const CLUSTER_CHECKS: readonly ClusterCheck[] = [
   roundingCheck,
   bypassPathsCheck,
   otherNamespaceCheck,
+  stableReachableCheck,
 ];

@@ -44,7 +44,7 @@ export interface Adapters
       'holder' | 'cancelSignal' | 'log' | 'onLocked' | 'onMilestone' | 'onRolloutUpdate' | 'onRolloutEnded' | 'notifier'
     >,
     Pick<ControlInput, 'openStateStore' | 'listOpen'>,
-    Pick<ReleaseInput, 'files' | 'listFailedVersions'> {
+    Pick<ReleaseInput, 'files' | 'listPastReleases' | 'isUnattended'> {
   readonly controllers: readonly ExternalController[];
 }
 

@@ -183,7 +183,8 @@ const resolveMovingTag = async (
   }
   logTagResolution(input, `${tag.image} points to ${digest.value}`);
   const pin = await planStableDigestPin(spec, pullContext, tag, runningImageIds, digest.value);
-  if (!pin.ok) return pin;
+  // The pin keeps the new build from stable until it is analysed, which a hotfix is not.
+  if (!pin.ok) return spec.skipsAnalysis ? ok({ ...resolvedSoFar, spec: withDigest(digest.value) }) : pin;
   if (pin.value === null && isUnpinned)
     return ok({ ...resolvedSoFar, unchangedTags: [...resolvedSoFar.unchangedTags, tag.image] });
   const stablePins = pin.value === null ? resolvedSoFar.stablePins : [...resolvedSoFar.stablePins, pin.value];
@@ -291,7 +292,8 @@ export const pinStableToRunningDigest = async (
   const { store, cluster, cancelSignal } = input;
   const ref = buildStableDeploymentRef(input);
   const preflightResult = await runPreflight(toPreflightInput(input, ref.namespace));
-  if (preflightResult.kind === 'rejected') return buildRejectedResult(input, preflightResult.findings);
+  if (preflightResult.kind === 'rejected')
+    return input.spec.skipsAnalysis ? null : buildRejectedResult(input, preflightResult.findings);
   if (cancelSignal.aborted) return buildRejectedResult(input, []);
 
   const stable = preflightResult.kind === 'ready' ? preflightResult.cache.get(ref) : null;

@@ -1,5 +1,5 @@
 import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
-import { type Finding, formatNoteLine, formatWarningText } from '../../base/findings/finding.ts';
+import { type Finding, formatNoteLine, formatWarningText, hasErrors } from '../../base/findings/finding.ts';
 import { toSavedFindings } from '../../base/findings/saved.ts';
 import type { LastRelease } from '../../base/kube/last-release.ts';
 import { listRequestedImages } from '../../base/kube/manifest.ts';
@@ -33,8 +33,11 @@ import { withWorkflowChecks } from '../../preflight/workflows.ts';
 import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
 import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
 import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';
+import type { DirectReleasePlan } from './release-input.ts';
 import { type ReleaseInput, toPreflightInput } from './release-input.ts';
+import { checkReleaseGetsAnalysis } from './require-analysis.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
+import { prepareBypassNotice, rejectIfUnreachable } from './running-version.ts';
 import { areRelatedRolloutsUnchanged, backOffAfterLockCollision, type Turn, waitForRelatedRollouts } from './turns.ts';
 import { findVerdictWithoutCanary } from './until-verdict.ts';
 import {
@@ -43,7 +46,7 @@ import {
   findOtherDeployments,
   runReleaseWithoutCanary,
 } from './whole-release.ts';
-import type { CanaryPlans, DirectReleasePlan } from './whole-release-preflight.ts';
+import type { CanaryPlans } from './whole-release-preflight.ts';
 import { runReleasePreflight, selectMemberInput } from './whole-release-preflight.ts';
 
 /** Resumes or ends any rollout that an earlier run left open, and checks the order of workflow runs. */
@@ -98,15 +101,22 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   // result. Starting over waits for that run, or reports it as the real cause.
   const mayBeSkewed = preflight.kind !== 'ready' && preflight.kind !== 'first';
   if (mayBeSkewed && (await hasAnotherRolloutStarted(input))) return attemptRelease(input);
+  const errors = await checkReleaseGetsAnalysis(input, namespace, preflight);
+  if (hasErrors(errors)) return toJobResult(rejectWithFindings(errors, subject));
+  const withBypass = await prepareBypassNotice(input, namespace, preflight);
+
   const outcomeWithoutCanary = endsAtVerdict(input.spec)
     ? await findVerdictWithoutCanary(input, preflight, subject)
     : null;
-  if (outcomeWithoutCanary !== null) return toJobResult(outcomeWithoutCanary);
+  if (outcomeWithoutCanary !== null) return withBypass(toJobResult(outcomeWithoutCanary));
   if (preflight.kind === 'rejected') {
     if (!(await areRelatedRolloutsUnchanged(input, turn.value))) return attemptRelease(input);
     return toJobResult(rejectWithFindings(preflight.findings, subject));
   }
-  if (preflight.kind === 'unchanged') return toJobResult(buildUnchangedOutcome(input.spec, subject, preflight.left));
+  if (preflight.kind === 'unchanged') {
+    const unchanged = buildUnchangedOutcome(input.spec, subject, preflight.left);
+    return withBypass(toJobResult(await rejectIfUnreachable(input, namespace, unchanged)));
+  }
   if (input.spec.command === 'plan') return toJobResult(await buildPlanOutcome(input, preflight, namespace));
 
   // Take the lock. It is stored in the namespace, which a first install may have to create.
@@ -120,7 +130,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   // Release the new version. Only a change to the pods of an existing Deployment gets a canary.
   if (preflight.kind === 'first') return runFirstRelease(input, preflight, subject);
   if (preflight.kind === 'direct')
-    return runReleaseWithoutCanary(input, preflight, namespace, startedAt, recovery.warning);
+    return withBypass(await runReleaseWithoutCanary(input, preflight, namespace, startedAt, recovery.warning));
   const reservationProblem = await reserveDeployments(input, input.spec.groupDeployments ?? []);
   if (reservationProblem !== null) {
     await releaseLock(input, 'delete');
@@ -144,7 +154,8 @@ const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<Rec
       rejectIfNewerRunExists(input, releasedBy, subject) ??
       rejectIfNewerRunExists(input, previousRelease, subject) ??
       skipRepeatedRollback(input, previousRelease, subject);
-    if (skipOutcome !== null) return { kind: 'ended', result: toJobResult(skipOutcome) };
+    if (skipOutcome !== null)
+      return { kind: 'ended', result: toJobResult(await rejectIfUnreachable(input, namespace, skipOutcome)) };
     warning ??= buildOlderRunWarning(input, releasedBy) ?? buildOlderRunWarning(input, previousRelease);
   }
 
@@ -189,7 +200,7 @@ const readStableLastRelease = async (
   namespace: string,
   deployment: string,
 ): Promise<LastRelease> => {
-  if (spec.command === 'plan' || run.order === undefined) return {};
+  if (spec.command === 'plan' || run.attempt === undefined) return {};
   return readLastRelease(cluster, workload.getStableRef(namespace, deployment));
 };
 

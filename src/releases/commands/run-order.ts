@@ -5,7 +5,12 @@ import type { Finding } from '../../base/findings/finding.ts';
 import type { LastRelease } from '../../base/kube/last-release.ts';
 import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
 import { toRejectedOutcome } from '../../base/model/rejection.ts';
-import { isLaterAttemptOfStep, isSameWorkflowRun, type RunAttempt } from '../../base/model/run-order.ts';
+import {
+  isLaterAttemptOfStep,
+  isSameWorkflowRun,
+  isWorkflowRerun,
+  type RunAttempt,
+} from '../../base/model/run-order.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { checkWorkflowRunOrder } from '../../preflight/rules/run-order.ts';
 
@@ -49,8 +54,11 @@ export const skipRepeatedRollback = (
   lastRelease: LastRelease,
   subject: ReleaseSubject,
 ): RunOutcome | null => {
-  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isLaterAttemptOfStep(run, lastRelease))
-    return null;
+  const isRerun =
+    run.order === undefined
+      ? isWorkflowRerun(run) && lastRelease.rollbackRunId === run.id
+      : isLaterAttemptOfStep(run, lastRelease);
+  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isRerun) return null;
   // A re-run of all jobs releases the version again before it gets to the rollback.
   const { releasedBy = {}, attempt = 1 } = lastRelease;
   if (isSameWorkflowRun(run, releasedBy) && (releasedBy.attempt ?? 1) > attempt) return null;

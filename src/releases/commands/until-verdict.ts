@@ -6,16 +6,11 @@ import { hashTestedVersion } from '../../base/model/failed-version.ts';
 import type { FirstRelease, ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
 import { rejectWithFindings } from '../../base/model/rejection.ts';
 import { formatDuration } from '../../base/util/format.ts';
-import type { Ms } from '../../base/util/units.ts';
 import type { ReleaseInput } from './release-input.ts';
+import { listNewDeployments } from './require-analysis.ts';
+import { explainWhyNoCanary } from './whole-release.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
 import type { CanaryPlans, ReleasePreflight } from './whole-release-preflight.ts';
-
-/**
- * Argo CD repeats a failed automated sync five times within minutes (`autoSync` in controller/appcontroller.go). A
- * person who syncs after this time gets another canary.
- */
-const FAILED_VERSION_BLOCK_MS: Ms = 60 * 60_000;
 
 const buildOutcomeWithoutCanary = (
   input: ReleaseInput,
@@ -41,23 +36,27 @@ const buildOutcomeWithoutCanary = (
   };
 };
 
-const rejectRecentlyFailedVersion = async (
-  { spec, clock, listFailedVersions }: ReleaseInput,
+/**
+ * Flux's recommended settings retry a failed upgrade for ever, so the block has no time limit (fluxcd/helm-controller,
+ * docs/spec/v2/helmreleases.md).
+ */
+const rejectFailedVersion = async (
+  { spec, clock, listPastReleases, isUnattended }: ReleaseInput,
   { members }: CanaryPlans,
   subject: ReleaseSubject,
 ): Promise<RunOutcome | null> => {
   const target = members[0]?.plan.target;
-  if (target === undefined || listFailedVersions === undefined) return null;
+  if (target === undefined || !isUnattended) return null;
   if (isListedInAllowInput('version-already-failed', spec.clusterOptions.allow)) return null;
-  const versions = await listFailedVersions(target.namespace, target.deployment);
-  const failure = versions.find(({ hash }) => hash === hashTestedVersion(members));
+  const versions = await listPastReleases?.(target.namespace, target.deployment);
+  const failure = versions?.find(({ failedVersionHash }) => failedVersionHash === hashTestedVersion(members));
   if (failure === undefined) return null;
-  const ageMs = Math.max(0, clock.now() - failure.failedAt);
-  if (ageMs >= FAILED_VERSION_BLOCK_MS) return null;
+  const ageMs = Math.max(0, clock.now() - Date.parse(failure.finishedAt));
   const finding = createFinding('version-already-failed', {
     where: `Deployment ${target.namespace}/${target.deployment}`,
     message: `The canary of this version was rolled back ${formatDuration(ageMs)} ago. ${failure.reason}`,
-    advice: `Release a fix, or revert the commit. The same version is tested again in ${formatDuration(FAILED_VERSION_BLOCK_MS - ageMs)}, or at once with \`--allow version-already-failed\`.`,
+    advice:
+      'Release a fix, or revert the commit. To test the same version again, add `--allow version-already-failed`.',
   });
   return rejectWithFindings([finding], subject);
 };
@@ -73,32 +72,24 @@ export const findVerdictWithoutCanary = async (
     case 'unchanged':
       return null;
     case 'ready':
-      return rejectRecentlyFailedVersion(input, preflight, subject);
+      return rejectFailedVersion(input, preflight, subject);
     case 'first':
       return buildOutcomeWithoutCanary(input, subject, firstReleaseText, preflight.findings);
     case 'direct': {
       const { plan, warnings } = preflight.planned;
-      const text = plan.isFirst ? firstReleaseText : "Stable's pods do not change";
+      const text = plan.isFirst ? firstReleaseText : explainWhyNoCanary(preflight);
+      const { helm: _helm, extendedObjects: _extended, ...rest } = plan;
       const changes = plan.changes.map((change) => ({ ...change, when: 'after' as const }));
-      const { via, digest } = plan;
-      const wholeRelease = {
-        via,
-        digest,
-        changes,
-        migrations: [],
-        configCopies: [],
-        isDeployedByOtherTool: true,
-      } as const;
-      return { ...buildOutcomeWithoutCanary(input, subject, text, warnings), wholeRelease };
+      return {
+        ...buildOutcomeWithoutCanary(input, subject, text, warnings),
+        wholeRelease: { ...rest, changes, migrations: [], configCopies: [], isDeployedByOtherTool: true },
+        ...(preflight.obstacle && { noCanaryCause: 'no-canary' }),
+      };
     }
     case 'rejected': {
+      if (listNewDeployments(input.spec, preflight).length === 0) return null;
+      // The wrong cluster looks like a first release, so the finding stays as a warning.
       const errors = preflight.findings.filter(({ severity }) => severity === 'error');
-      if (
-        errors.length === 0 ||
-        errors.some(({ rule }) => rule !== 'deployment-missing' && rule !== 'namespace-missing')
-      )
-        return null;
-      // A misspelt name looks like a first release, so the finding stays as a warning.
       const warnings = errors.map((finding): Finding => ({ ...finding, severity: 'warning' }));
       return buildOutcomeWithoutCanary(input, subject, firstReleaseText, warnings);
     }

@@ -1,7 +1,7 @@
 // Plans a release of a Helm chart or of manifests, and runs the pre-flight checks for each Deployment that gets a
 // canary.
 
-import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
+import { applyAllowInput } from '../../base/findings/allow.ts';
 import {
   collectFindings,
   createFinding,
@@ -37,14 +37,9 @@ import {
   withPlannedObjects,
 } from '../whole-release/plan.ts';
 import { CREATED_BY_ANNOTATION, repairFieldManagers, withoutAnnotationKeys } from '../whole-release/run.ts';
-import type { ReleaseInput } from './release-input.ts';
+import type { DirectReleasePlan, ReleaseInput } from './release-input.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
-
-/** The plan for a release without a canary: a first install, or one that leaves stable's pods unchanged. */
-export interface DirectReleasePlan {
-  readonly kind: 'direct';
-  readonly planned: WholeReleasePlan;
-}
+import { planWayOut } from './without-canary.ts';
 
 /** The plans of a release's canaries. The first one leads. */
 export interface CanaryPlans {
@@ -123,9 +118,6 @@ export const selectMemberInput = <Input extends Pick<ReleaseInput, 'spec' | 'fin
   return { ...input, ...adapters, providerPermissions, providerNotes, spec: memberSpec };
 };
 
-const applyAllowInput = (findings: readonly Finding[], { clusterOptions: { allow } }: Spec): readonly Finding[] =>
-  withoutAllowedWarnings(downgradeAllowedErrors(findings, allow), allow);
-
 const checkMembersHaveOwnServices = (members: readonly ReadyPreflight[], report: ReportFinding): void => {
   const targets = members.map(({ plan }) => plan.target).filter(({ canaryService }) => canaryService !== null);
   for (const [service, sharers] of Map.groupBy(targets, ({ service }) => service))
@@ -153,7 +145,7 @@ const checkCanaries = async (
     if (result?.kind === 'ready') {
       const { plan } = result;
       const serviceFindings = collectFindings((report) => checkServiceChanges(releasePlan, canary, plan, report));
-      const findings = [...result.findings, ...applyAllowInput(serviceFindings, memberInput.spec)];
+      const findings = [...result.findings, ...applyAllowInput(serviceFindings, memberInput.spec.clusterOptions.allow)];
       result = hasErrors(findings) ? { kind: 'rejected', findings } : { ...result, findings };
     }
     const findings = result === null || result.kind === 'unchanged' ? [] : result.findings;
@@ -172,11 +164,11 @@ const planWithoutCanary = (planning: PlanningContext, releasePlan: WholeReleaseP
   const findings = collectFindings((report) => {
     for (const deployment of namedDeployments) checkReleasedByOtherStep(planning, deployment, releasePlan, report);
   });
-  const warnings = [...releasePlan.warnings, ...applyAllowInput(findings, spec)];
+  const warnings = [...releasePlan.warnings, ...applyAllowInput(findings, spec.clusterOptions.allow)];
   if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
   if (!hasChanges) return { kind: 'unchanged', left: warnings };
   const directPlan = toPlanWithoutCanary(plan, listNamedDeployments(spec));
-  return { kind: 'direct', planned: { ...releasePlan, plan: directPlan, warnings } };
+  return { kind: 'direct', planned: { ...releasePlan, canaries: [], plan: directPlan, warnings } };
 };
 
 export const runReleasePreflight = async (
@@ -187,6 +179,7 @@ export const runReleasePreflight = async (
   const { spec, cluster } = input;
   const checkOnlyDeployment = async (): Promise<ReleasePreflight> => {
     const result = await runPreflight(input);
+    if (result.kind === 'rejected') return planWayOut(input, namespace, result.findings);
     return result.kind === 'ready' ? { kind: 'ready', members: [result] } : result;
   };
   const isOnlyDeployment = spec.wholeRelease === undefined && spec.groupDeployments === undefined;
@@ -211,12 +204,15 @@ export const runReleasePreflight = async (
   );
   if (!planResult.ok) return { kind: 'rejected', findings: planResult.problem };
   if (planResult.value === null) return checkOnlyDeployment();
-  const warnings = applyAllowInput(planResult.value.warnings, spec);
-  if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
+  const warnings = applyAllowInput(planResult.value.warnings, spec.clusterOptions.allow);
   const releasePlan = { ...planResult.value, warnings };
 
+  const reject = (findings: readonly Finding[]): Promise<ReleasePreflight> =>
+    planWayOut(input, namespace, findings, { planning: planning.value, release: releasePlan });
+  if (hasErrors(warnings)) return reject(warnings);
+
   const members = await checkCanaries(input, planning.value, releasePlan, runPreflight);
-  if (!members.ok) return { kind: 'rejected', findings: [...warnings, ...members.problem] };
+  if (!members.ok) return reject([...warnings, ...members.problem]);
   const errors = collectFindings((report) => checkRollbackRestoresSomething(releasePlan, report));
   if (errors.length > 0) return { kind: 'rejected', findings: [...errors, ...warnings] };
 

@@ -23,14 +23,13 @@ import { describeObjectChanges } from '../../base/model/whole-release.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import { type JobDependencies, runWhileHoldingLease } from '../../core/rollout/run.ts';
-import type { WholeReleasePlan } from '../whole-release/plan.ts';
 import type { TaskContext, WholeRelease } from '../whole-release/run.ts';
 import { applyWithoutCanary, buildCreateBeforeCanaryTask, buildCreateRequest } from '../whole-release/run.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
+import type { DirectReleasePlan } from './release-input.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
 import { verifyNamedDeployments } from './verify-stable.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
-import type { DirectReleasePlan } from './whole-release-preflight.ts';
 
 export interface WholeReleaseInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
   readonly spec: Spec;
@@ -147,14 +146,16 @@ export const createNamespaceIfRequested = async (
   await cluster.send(buildCreateRequest(ref, object), { dryRun: false, signal: createApiTimeout() });
 };
 
-const explainWhyNoCanary = ({ plan }: WholeReleasePlan): string =>
-  plan.isFirst
-    ? 'This is the first release, so there is no stable to compare a canary with'
-    : "Stable's pods do not change, so there is nothing for a canary to test";
+export const explainWhyNoCanary = ({ planned: { plan, canaries }, obstacle }: DirectReleasePlan): string => {
+  if (obstacle !== undefined) return `No canary can be placed. ${obstacle.message.replace(/\.$/, '')}`;
+  if (plan.isFirst) return 'This is the first release, so there is no stable to compare a canary with';
+  if (canaries.length > 0) return "Stable's pods already have this version, so there is nothing for a canary to test";
+  return "Stable's pods do not change, so there is nothing for a canary to test";
+};
 
 const buildOutcomeOfReleaseWithoutCanary = (
   { spec, rolloutId }: WholeReleaseInput,
-  { plan, namedDeployments }: WholeReleasePlan,
+  { planned: { plan, namedDeployments }, obstacle }: DirectReleasePlan,
   namespace: string,
   { status, reason, times, findings, role }: Pick<FirstRelease, 'status' | 'reason' | 'times' | 'findings' | 'role'>,
 ): RunOutcome => {
@@ -163,21 +164,32 @@ const buildOutcomeOfReleaseWithoutCanary = (
   );
   const images = [...new Set([...spec.images, ...releasedImages].map(({ image }) => image))];
   const subject = { namespace, deployment: spec.deployment, images };
-  return { kind: 'first-release', status, reason, subject, rolloutId, times, findings, role, wholeRelease: plan };
+  return {
+    kind: 'first-release',
+    status,
+    reason,
+    subject,
+    rolloutId,
+    times,
+    findings,
+    role,
+    wholeRelease: plan,
+    ...(obstacle && { noCanaryCause: 'no-canary' }),
+  };
 };
 
 /** Builds the outcome of `command: plan` for a release that needs no canary. */
 export const buildPlanOutcomeWithoutCanary = (
   input: WholeReleaseInput,
-  { planned }: DirectReleasePlan,
+  release: DirectReleasePlan,
   namespace: string,
 ): RunOutcome =>
-  buildOutcomeOfReleaseWithoutCanary(input, planned, namespace, {
+  buildOutcomeOfReleaseWithoutCanary(input, release, namespace, {
     status: 'planned',
-    reason: { code: 'planned', text: explainWhyNoCanary(planned), metric: null },
+    reason: { code: 'planned', text: explainWhyNoCanary(release), metric: null },
     times: null,
-    findings: planned.warnings,
-    role: formatRoleYaml(planned.permissions, namespace),
+    findings: release.planned.warnings,
+    role: formatRoleYaml(release.planned.permissions, namespace),
   });
 
 /**
@@ -192,10 +204,10 @@ export const runReleaseWithoutCanary = async (
   olderRunWarning: Finding | null,
 ): Promise<JobResult> => {
   const { spec, clock, cancelSignal } = input;
-  const { planned } = release;
+  const { planned, podTemplate } = release;
   const context = buildTaskContextWithoutCanary(input, release, namespace);
   const logWarning = createWholeReleaseLogger(input, 'warning');
-  const explanation = explainWhyNoCanary(planned);
+  const explanation = explainWhyNoCanary(release);
   for (const line of [explanation, ...describeObjectChanges(planned.plan)]) context.log(line);
   const orderWarnings = withoutAllowedWarnings(
     olderRunWarning === null ? [] : [olderRunWarning],
@@ -214,13 +226,19 @@ export const runReleaseWithoutCanary = async (
     logWarning(note);
   };
   const failure = await runWhileHoldingLease(input, (checkLockLoss) =>
-    applyWithoutCanary(context, { cancelSignal, checkLockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
+    applyWithoutCanary(context, {
+      cancelSignal,
+      checkLockLoss,
+      timeoutMs: spec.timeoutMs,
+      warn: reportLeftOver,
+      podTemplate,
+    }),
   );
 
   const finish = (status: FirstRelease['status'], reason: Reason): JobResult => {
     const times = { startedAt, finishedAt: clock.now() };
     return toJobResult(
-      buildOutcomeOfReleaseWithoutCanary(input, planned, namespace, { status, reason, times, findings, role: null }),
+      buildOutcomeOfReleaseWithoutCanary(input, release, namespace, { status, reason, times, findings, role: null }),
     );
   };
   if (failure === null) {

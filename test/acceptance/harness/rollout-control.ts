@@ -182,3 +182,6 @@ export const injectCanaryErrors = (shop: Shop): void =>
         metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, 'farm/error-rate': '0.5' } },
       })),
   );
+
+export const expectEndedAs = ({ outputs }: StepOutcome, status: string): void =>
+  expect(outputs['status'], outputs['reason']).toBe(status);

@@ -41,6 +41,8 @@ export interface ResultOutput {
   readonly status: string;
   readonly reasonCode: string;
   readonly reason: string;
+  readonly analysed: boolean;
+  readonly notAnalysedCause: string | null;
   readonly rollout: { readonly id: string; readonly startedAt: string; readonly finishedAt: string } | null;
   readonly services?: readonly Pick<ResultOutput, 'status' | 'steps'>[];
   readonly steps: readonly {

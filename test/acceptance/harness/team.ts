@@ -37,6 +37,8 @@ interface TeamOptions {
   /** Objects that are not part of the release. */
   readonly others?: readonly KubeObject[];
   readonly inputs?: StepInputs;
+  /** Set if the test takes the app down, so that requests are lost. */
+  readonly hasOutage?: true;
 }
 
 /** Makes each new pod read `MODE` from its ConfigMaps, as a kubelet would. With `broken`, it fails every request. */
@@ -71,7 +73,7 @@ const withLastApplied = (object: KubeObject): KubeObject => {
 
 /** Runs a test body with users on every route, and then asserts that none of their requests was lost. */
 export const inTeam = (
-  { tool, installed, others = [], inputs: defaults }: TeamOptions,
+  { tool, installed, others = [], inputs: defaults, hasOutage }: TeamOptions,
   body: (team: Team) => Promise<void>,
 ) =>
   inShop({ objects: [], post: true, prometheus: { scrapeIntervalMs: 1_000 } }, async (shop) => {
@@ -116,7 +118,7 @@ export const inTeam = (
           names.map((name) => getImageTag(getFirstContainerImage(shop.object('Deployment', name)))),
         readModes: (name) => [...new Set(listLiveAppPods(shop, name).map(({ metadata }) => modes.get(metadata.name)))],
       });
-      expect(shop.traffic.report().lostBy).toEqual({});
+      if (!hasOutage) expect(shop.traffic.report().lostBy).toEqual({});
     } finally {
       removeHelm?.();
       rmSync(workspace, { recursive: true, force: true });
@@ -142,3 +144,12 @@ export const listObjectNames = ({ cluster }: Team, apiVersion: string, kind: str
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .map(({ metadata }) => metadata.name)
     .sort();
+
+/** Asserts that users send requests, and that none is lost any more. */
+export const expectUsersServed = async ({ traffic }: Team): Promise<void> => {
+  await waitMs(2_000);
+  const before = structuredClone(traffic.report());
+  await waitMs(3_000);
+  expect(traffic.report().sent).toBeGreaterThan(before.sent);
+  expect(traffic.report().lostBy).toEqual(before.lostBy);
+};

@@ -61,6 +61,7 @@ const createApisixBackendParser =
     return {
       role: classifyBackend({ name, namespace }, serviceNames),
       name,
+      service: { name, namespace, port },
       pairKey: toCanonicalJson([port, backend.subset ?? null, backend.resolveGranularity ?? null]),
       key: toCanonicalJson(['Service', name, port, backend.subset ?? null]),
       identityPointers: ['/serviceName', '/servicePort'],

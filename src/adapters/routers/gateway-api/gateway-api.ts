@@ -44,6 +44,7 @@ const createBackendRefParser =
     return {
       role: classifyBackend(isService ? { name, namespace } : null, serviceNames),
       name,
+      service: isService ? { name, namespace, port } : null,
       pairKey: String(port),
       key: toCanonicalJson([isService ? 'Service' : [group, kind], namespace, name, port]),
       identityPointers: ['/name', '/port'],

@@ -1,7 +1,7 @@
 import { JsonPatch } from '../../../base/kube/json-patch.ts';
 import { DEPLOYMENT } from '../../../base/kube/objects.ts';
 import { createObjectRef } from '../../../base/kube/refs.ts';
-import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/service-host.ts';
+import { parseServiceHost, replaceServiceInHost, toServiceBackend } from '../../../base/kube/service-host.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -47,6 +47,7 @@ const createRouteDestinationParser = (
     return {
       role: role === 'stable' && !subsets.has(subset) ? 'foreign' : role,
       name: subset === null ? name : `${name} (subset ${subset.slice(0, 63)})`,
+      service: toServiceBackend(parseServiceHost(host, namespace), port),
       pairKey: String(port),
       key: toCanonicalJson([parseServiceHost(host, namespace) ?? host, port, subset]),
       identityPointers: ['/destination/host', '/destination/subset', '/destination/port/number'],

@@ -1,6 +1,6 @@
 import { JsonPatch } from '../../../base/kube/json-patch.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
-import type { ServiceHost } from '../../../base/kube/service-host.ts';
+import { type ServiceHost, toServiceBackend } from '../../../base/kube/service-host.ts';
 import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../../../base/ports/traffic-router.ts';
 import { asCount, asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -56,6 +56,7 @@ const createTraefikBackendParser = (
     return {
       role: classifyBackend(getBackendService(entry, namespace), serviceNames),
       name,
+      service: toServiceBackend(getBackendService(entry, namespace), port),
       pairKey: toCanonicalJson([port, scheme]),
       key: toCanonicalJson([kind, entry.namespace ?? namespace, name, port]),
       identityPointers: ['/name', '/port'],

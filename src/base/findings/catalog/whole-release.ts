@@ -41,6 +41,10 @@ export const WHOLE_RELEASE_CATALOG = {
     'invalid-config',
     'The release changes a Deployment that serves traffic, and `deployment` does not name it. It gets an ordinary rolling update. Add it to `deployment`.',
   ),
+  'traffic-path-broken': defineErrorRule(
+    'service-not-found',
+    'A route or Service that reaches its pods today would not after the release. Correct the backend, port or selector that the message names.',
+  ),
   'released-without-canary': defineErrorRule(
     'invalid-config',
     "The step for another Deployment has already released this one's version, without a canary. Name both Deployments in one step.",
@@ -156,6 +160,10 @@ export const WHOLE_RELEASE_CATALOG = {
   'rollback-secret-unknown': defineErrorRule(
     'nothing-to-roll-back',
     'The last release changed or deleted a Secret that the earlier version reads, and its rollback record is gone. Release the earlier commit, or restore the Secret by hand and allow it.',
+  ),
+  'rollback-later-edit': defineWarningRule(
+    'nothing-to-roll-back',
+    'A field was edited after the last release. The message says whether the rollback keeps or overwrites that edit.',
   ),
   'rollback-incomplete': defineWarningRule(
     'nothing-to-roll-back',

@@ -6,9 +6,17 @@ export const WORKLOAD_CATALOG = {
     'deployment-not-found',
     'The Deployment or Knative Service does not exist. Check `deployment` and `namespace`.',
   ),
+  'not-a-first-release': defineErrorRule(
+    'deployment-not-found',
+    'With `until: verdict`, the Deployment does not exist, but its app does. Correct `deployment` or `namespace`.',
+  ),
+  'analysis-required': defineErrorRule(
+    'invalid-config',
+    '`require-analysis` is set, but the Deployment is missing, or no metric could stop its canary.',
+  ),
   'version-already-failed': defineErrorRule(
     'already-failed',
-    'A hook with `until: verdict` was repeated for a version that failed or was aborted within the last hour. Release a fix, or revert the commit.',
+    'A hook with `until: verdict` was repeated for a version that failed or was aborted. Release a fix, or revert the commit.',
   ),
   'workload-kind-unsupported': defineErrorRule(
     'deployment-not-found',
@@ -27,6 +35,10 @@ export const WORKLOAD_CATALOG = {
   'stable-rolling-out': defineErrorRule(
     'stable-not-healthy',
     'Stable is in the middle of a rolling update. Wait for it, or undo it.',
+  ),
+  'stable-unreachable': defineErrorRule(
+    'service-not-found',
+    "No request reaches stable's pods. Correct the backend, port or selector that the message names.",
   ),
   'strategy-recreate': defineErrorRule(
     'unsafe-strategy',

@@ -7,7 +7,9 @@ import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { describeStableRequirement, findUnmetRequirement, isSplitByRouter } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
+import { describeOutOfService } from '../../../base/model/whole-release.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { findWhyNotAnalysed } from './analysed.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
 import { withConcern, withNewConcerns } from './concerns.ts';
@@ -278,7 +280,7 @@ const enterNextStage = (ended: Rollout, now: Ms): Rollout => {
       return enterTerminalPhase(rollout, 'promoted', buildCompletedReason(rollout), now);
     }
     case 'passing':
-      return enterTerminalPhase(rollout, 'passed', PASSED_REASON, now);
+      return enterTerminalPhase(rollout, 'passed', buildPassedReason(rollout), now);
     default:
       return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
   }
@@ -296,17 +298,18 @@ const continueFallbackToCanary = (rollout: Rollout, now: Ms): Rollout => {
   return enterTerminalPhase(rollout, 'halted', rollout.reason, now);
 };
 
-const PASSED_REASON: Reason = {
+const buildPassedReason = (rollout: Rollout): Reason => ({
   code: 'canary-passed',
-  text: 'The canary passed, and stable has all traffic again. The new version is not deployed yet',
-  metric: null,
-};
-
-const buildCompletedReason = (rollout: Rollout): Reason => ({
-  code: 'completed',
-  text: `The new version serves ${formatAllTrafficPhrase(rollout)}`,
+  text: `The canary ${findWhyNotAnalysed(rollout) === null ? 'passed' : 'ran without analysis'}, and stable has all traffic again. The new version is not deployed yet`,
   metric: null,
 });
+
+const buildCompletedReason = (rollout: Rollout): Reason => {
+  const outOfService = describeOutOfService(rollout.plan.target.wholeRelease);
+  const state =
+    outOfService === null ? `serves ${formatAllTrafficPhrase(rollout)}` : `is released, and ${outOfService}`;
+  return { code: 'completed', text: `The new version ${state}`, metric: null };
+};
 
 /** Ends the job at the `until` gate and leaves the rollout paused. When it is resumed, it continues past the gate. */
 const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>

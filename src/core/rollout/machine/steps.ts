@@ -83,7 +83,7 @@ export const canAnalyseRequests = ({ plan }: Rollout): boolean =>
   plan.load !== undefined ||
   plan.controller !== undefined;
 
-const hasConclusiveVerdict = ({ verdict, requests, minCanaryUserRequests }: StepMetric): boolean =>
+export const hasConclusiveVerdict = ({ verdict, requests, minCanaryUserRequests }: StepMetric): boolean =>
   verdict !== 'pending' && verdict !== 'ignored' && (minCanaryUserRequests ?? requests?.canary) !== 0;
 
 const getStepVerificationLevel = (rollout: Rollout, record: StepRecord): VerificationLevel | null =>

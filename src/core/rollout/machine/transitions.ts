@@ -1,3 +1,4 @@
+import { NOT_ANALYSED_TEXTS } from '../../../base/model/not-analysed.ts';
 import type { Observation } from '../../../base/model/observation.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Effect, OpenPhase, Rollout, TerminalPhase } from '../../../base/model/rollout.ts';
@@ -7,6 +8,7 @@ import { hasStageFlag } from '../../../base/model/stages.ts';
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { findWhyNotAnalysed } from './analysed.ts';
 import { withNewConcerns } from './concerns.ts';
 import { type Failover, formatFailoverWarning } from './phases/failover.ts';
 import { isCanaryDownAndStableUp, isUpdatedStableAtFault } from './phases/in-place.ts';
@@ -63,6 +65,11 @@ export const startRollback = (rollout: Rollout, reason: Reason, now: Ms): Rollou
 
 /** Starts what follows the last step: the promotion, or with `until: verdict` the removal of the canary. */
 export const enterPhaseAfterSteps = (rollout: Rollout, now: Ms): Rollout => {
+  const cause = rollout.plan.policy.analysis === 'required' ? findWhyNotAnalysed(rollout) : null;
+  if (cause !== null) {
+    const text = `\`require-analysis\` is set, and the canary was not analysed (${NOT_ANALYSED_TEXTS[cause]})`;
+    return startRollback(rollout, { code: 'metric-no-data', text, metric: null }, now);
+  }
   if (!endsAtVerdict(rollout.plan)) return enterPhase(rollout, 'promoting', now);
   if (isStableUnableToTakeTraffic(rollout, rollout.observation))
     return startRollback(rollout, { code: 'stable-not-healthy', text: 'Stable has no ready pod', metric: null }, now);

@@ -3,11 +3,11 @@
 import { readObjects } from '../../../base/calls/read-objects.ts';
 import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import {
+  belongsToWholeRelease,
   buildLastRollbackFields,
   LAST_RELEASE_ANNOTATION,
   type LastRelease,
   parseLastReleaseAnnotation,
-  RELEASE_RECORD_ANNOTATION,
 } from '../../../base/kube/last-release.ts';
 import type { KubeObject, ObjectCache, WriteRequest } from '../../../base/kube/objects.ts';
 import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
@@ -31,9 +31,6 @@ export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Prom
 
 export const isRollbackRelease = ({ template, manifestHash }: Target): boolean =>
   template !== null && manifestHash === undefined;
-
-const belongsToWholeRelease = ({ metadata: { annotations = {} } }: KubeObject): boolean =>
-  RELEASE_RECORD_ANNOTATION in annotations || 'meta.helm.sh/release-name' in annotations;
 
 /** Builds the new value of the `last-release` annotation, or returns null if it must not change. */
 const buildLastReleaseRecord = (

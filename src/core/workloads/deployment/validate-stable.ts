@@ -16,19 +16,6 @@ import type { WorkloadRequest } from '../../../base/ports/workload.ts';
 import { formatNameSuggestion } from '../../../base/util/name-suggestions.ts';
 import { listDeploymentAutoscalers } from './find-autoscaler.ts';
 import type { Discovery } from './read/discovery.ts';
-import { tryAssignImages } from './version/images.ts';
-
-/**
- * Builds a `kubectl set image` command that deploys without a canary, to suggest when stable is unhealthy or has no
- * replicas. Returns null unless only images are released and each can be assigned to a container.
- */
-const buildKubectlSetImageCommand = ({ request }: Discovery, stable: Deployment): string | null => {
-  if (request.newVersion.kind !== 'images') return null;
-  const images = tryAssignImages(stable, request.newVersion.images);
-  if (images === null) return null;
-  const assignments = images.map(({ container, image }) => `${container}=${image}`).join(' ');
-  return `\`kubectl -n ${request.namespace} set image deployment/${stable.name} ${assignments}\``;
-};
 
 /**
  * Describes another Deployment that the Service with stable's name selects. Flagger, for example, scales the user's
@@ -85,23 +72,14 @@ const buildScaleUpAdvice = (discovery: Discovery, stable: Deployment): string =>
     : 'Scale it up first. Canary analysis needs a stable version that serves traffic.';
 };
 
-const buildZeroReplicasAdvice = (discovery: Discovery, stable: Deployment): string => {
-  const otherOwnerAdvice =
-    describeServingDeployment(discovery, stable) ?? describeManagingArgoRollout(discovery, stable);
-  if (otherOwnerAdvice !== null) return otherOwnerAdvice;
-  const advice = buildScaleUpAdvice(discovery, stable);
-  const command = buildKubectlSetImageCommand(discovery, stable);
-  return command === null ? advice : `${advice} Or, since it has no traffic, deploy directly: ${command}.`;
-};
+const buildZeroReplicasAdvice = (discovery: Discovery, stable: Deployment): string =>
+  describeServingDeployment(discovery, stable) ??
+  describeManagingArgoRollout(discovery, stable) ??
+  buildScaleUpAdvice(discovery, stable);
 
-/**
- * Builds the advice for a stable that is not healthy. `command: rollback` with canary steps needs a healthy stable too,
- * because it also compares the canary with stable.
- */
 const buildUnhealthyStableAdvice = (discovery: Discovery, trouble?: PodTrouble): string => {
-  const { isRollback, namespace, deployment } = discovery.request;
-  if (isRollback)
-    return `Canary steps need a healthy stable. To restore the previous version immediately, set \`skip-analysis: true\`. In the middle of a rolling update, run \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
+  const { isRollback, namespace } = discovery.request;
+  if (isRollback) return 'Canary steps need a healthy stable.';
   if (trouble?.blame === 'cluster')
     return `The cluster keeps these pods from running. Find the cause with \`kubectl -n ${namespace} describe pod ${trouble.pod.metadata.name}\`, and release again.`;
   return 'Fix stable first. If the new version is the fix, release it with `skip-analysis: true`.';

@@ -10,6 +10,7 @@ import { hasConfigPosition } from '../../../base/findings/position.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { describeMissingAnalysis } from '../../../report/analysed.ts';
 import { toSafeSingleLine } from '../../../report/escape.ts';
 import { buildReportHeadline } from '../../../report/headline.ts';
 import { toPlainText } from '../../../report/inline.ts';
@@ -40,6 +41,12 @@ export const printOutcomeAnnotations = (outcome: RunOutcome, options: Annotation
     for (const finding of outcome.findings) print(formatWarningAnnotation(finding, finding.advice ?? ''));
   } else if (isHeadlineAnnotated(outcome)) {
     printFailureAnnotation(outcome, options, print);
+  }
+  if (describeMissingAnalysis(outcome) !== null) {
+    const headline = toPlainText(buildReportHeadline(outcome, options.now, options.cluster ?? null));
+    print(
+      formatWorkflowCommand('warning', toSafeSingleLine(headline, MAX_ANNOTATION_LENGTH), { title: 'Not analysed' }),
+    );
   }
   for (const finding of listUnreleasedChangeFindings(outcome))
     print(formatWarningAnnotation(finding, USE_APPLY_ADVICE));

@@ -1,9 +1,10 @@
 import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { isSameKind } from '../../../base/kube/identity.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
 import { isNginxCanaryIngress } from '../../../base/kube/nginx-ingress.ts';
-import { getApiGroup, type KubeObject, SERVICE } from '../../../base/kube/objects.ts';
-import { createListRef, type ResourceKind } from '../../../base/kube/refs.ts';
+import { type KubeObject, SERVICE } from '../../../base/kube/objects.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
 import { serviceSelectsLabels } from '../../../base/kube/selecting.ts';
 import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../../base/kube/service-ports.ts';
 import { AUTONEG_KEY_PREFIXES } from '../../../base/kube/tracking.ts';
@@ -11,6 +12,7 @@ import type { Target } from '../../../base/model/target.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
 import { findVersionDeployment } from '../../../core/workloads/pods.ts';
 import { getPodLabelsByVersion } from '../../../core/workloads/policies.ts';
+import { INGRESS, listIngressBackends, listRouteTypes } from '../../traffic/backends.ts';
 import { buildOptionalListPermission, type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { checkCanaryIngressesInOtherNamespaces, listClusterWideIngressReads } from './canary-ingresses.ts';
 
@@ -40,8 +42,6 @@ const checkLoadBalancerBypass = (
   });
 };
 
-const INGRESS: ResourceKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
-
 /** A message names at most this many objects, because a namespace may hold hundreds. */
 const MAX_NAMED_OBJECTS = 5;
 
@@ -66,16 +66,7 @@ const listServicesSelectingStable = ({ cache, target }: CheckContext): readonly 
 const isReleasedService = ({ target }: RuleContext, { metadata }: KubeObject): boolean =>
   metadata.name === target.service;
 
-/** Lists the Services in an Ingress's standard backend fields, which mean the same to every controller. */
-const listIngressBackendServices = (ingress: KubeObject): readonly (string | undefined)[] => {
-  const { rules = [], defaultBackend } = asBuiltInKind('Ingress', ingress).spec ?? {};
-  const backends = rules.flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend);
-  return [defaultBackend, ...backends].map((backend) => backend?.service?.name);
-};
-
 type ObjectKind = Pick<KubeObject, 'apiVersion' | 'kind'>;
-
-const isSameKind = (a: ObjectKind, b: ObjectKind): boolean => a.kind === b.kind && getApiGroup(a) === getApiGroup(b);
 
 const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
 
@@ -93,7 +84,7 @@ const routesToService = ({ routeKinds, target }: RuleContext, object: KubeObject
     .filter((verdict) => verdict !== null);
   return verdicts.length > 0
     ? verdicts.includes(true)
-    : isIngress(object) && listIngressBackendServices(object).includes(name);
+    : isIngress(object) && listIngressBackends(object).some((backend) => backend.name === name);
 };
 
 /**
@@ -124,15 +115,9 @@ const isImplicitlySplitRoute = ({ cache, routeKinds, target }: CheckContext, obj
   });
 };
 
-const listRouteKinds = ({ routeKinds }: RuleContext): readonly ResourceKind[] => [
-  ...new Map(
-    [INGRESS, ...routeKinds.map(({ type }) => type)].map((type) => [`${type.apiVersion}/${type.plural}`, type]),
-  ).values(),
-];
-
 /** Finds Ingresses and routes that point to one of these Services but do not belong to the rollout. */
 const findOtherRoutesToServices = (context: CheckContext, services: readonly KubeObject[]): readonly KubeObject[] =>
-  listRouteKinds(context)
+  listRouteTypes(context.routeKinds)
     .flatMap((type) => getListedObjects(context, type))
     .filter(
       (object) =>
@@ -276,7 +261,7 @@ export const bypassPathsCheck = defineRule({
   // The route kinds to list depend on which CRDs the cluster serves, so the static `lists` field cannot name them. For
   // each served kind other than Ingress, `preflight/path-kinds.ts` adds the `list` permission.
   extraReads: (context) =>
-    [SERVICE, ...listRouteKinds(context)].map((type) => createListRef(type, context.target.namespace)),
+    [SERVICE, ...listRouteTypes(context.routeKinds)].map((type) => createListRef(type, context.target.namespace)),
   optionalReads: ({ target }) => listClusterWideIngressReads(target),
   extraPermissions: [buildOptionalListPermission(INGRESS, "detect Ingresses that send traffic to stable's pods")],
   check: (context, report) => {

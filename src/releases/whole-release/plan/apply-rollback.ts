@@ -15,6 +15,7 @@ import { readCreatingRolloutId } from '../objects/apply.ts';
 import { listRollbackRecordNames, readRecordToUndo } from '../objects/record.ts';
 import { refersToObject } from '../objects/references.ts';
 import { withDataPreserved } from '../objects/retention.ts';
+import type { LaterEdit } from '../objects/undo.ts';
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { listCreatedRefs, readUndoneWrites, type UndoneRelease } from '../rollback/undone-release.ts';
 import { computeReleaseDigest, type ResultOrFindings } from '../source/manifests.ts';
@@ -28,6 +29,7 @@ import {
   checkDataPreserved,
   readRecordedEntries,
   rejectUnreadable,
+  reportLaterEdits,
 } from './rollback.ts';
 
 interface UndoneObject {
@@ -122,6 +124,7 @@ const sortUndoneObjects = async (
   { wholeRelease }: PlanningContext,
   { changes }: ReleaseRecord,
   undoneObjects: readonly UndoneObject[],
+  report: ReportFinding,
 ): Promise<SortedObjects> => {
   // A workload that was only restarted is released as it is, so that it restarts again with the earlier config.
   const isUnknown = ({ ref, rollbackEntries }: UndoneObject): boolean =>
@@ -134,7 +137,9 @@ const sortUndoneObjects = async (
   const sorted: SortedObjects = { restoredObjects: [], unrestorableObjects: [], keptForData: [] };
   for (const undone of undoneObjects) {
     const { ref, live, rollbackEntries: writes } = undone;
-    const restored = restoreReplacedObject(writes, live);
+    const edits: LaterEdit[] = [];
+    const restored = restoreReplacedObject(writes, live, (edit) => edits.push(edit));
+    reportLaterEdits(ref, edits, report);
     // A route that went back to a Service that is gone would answer every request with an error.
     const routesToLostService =
       restored !== null &&
@@ -171,6 +176,7 @@ export const buildRollbackFromRecord = async (
     planning,
     record,
     undoneObjects.value,
+    report,
   );
   checkUnknownObjects(planning, record, unrestorableObjects, restoredObjects, report);
   checkDataPreserved(keptForData, report);

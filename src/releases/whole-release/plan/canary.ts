@@ -4,8 +4,8 @@ import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import type { Finding } from '../../../base/findings/finding.ts';
 import { isSameConfig, listConfigNames } from '../../../base/kube/config-names.ts';
 import { getImageRepository } from '../../../base/kube/image-name.ts';
-import { DEPLOYMENT, getApiGroup, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
-import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { DEPLOYMENT } from '../../../base/kube/objects.ts';
+import { createObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/restarts.ts';
 import {
   getWorkloadPodTemplate,
@@ -21,16 +21,12 @@ import { listTargetPortMoves } from '../../../base/model/service-ports.ts';
 import type { ImageChange, Manifest, PlannedChart, Spec } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
-import type { Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord, toJson } from '../../../base/util/shape.ts';
-import type { Json } from '../../../base/util/units.ts';
 import { adaptCopiesToOtherCanaries } from '../../../core/workloads/policies.ts';
 import { listChangedConfigKeys } from '../../../preflight/config-changes.ts';
 import type { ReadyPreflight } from '../../../preflight/preflight.ts';
-import { findGeneratedSecretName } from '../objects/additions.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
 import type { PlanningContext } from './planning.ts';
-import { withEarlyNetworkPolicies } from './prerequisites.ts';
 import type { PlannedCanary, WholeReleasePlan } from './release-plan.ts';
 import { findReleasedReplicas, listScaleUps } from './scale-ups.ts';
 import { listPortChanges, removesRouteBackend } from './service-ports.ts';
@@ -126,61 +122,6 @@ export const toRolloutSpec = (
 };
 
 /**
- * Wraps the cluster client so that the pre-flight checks see the cluster as the canary will, with the new config,
- * hooks, ServiceAccounts and PriorityClasses.
- */
-export const withPlannedObjects = (cluster: Cluster, releasePlan: WholeReleasePlan): Cluster => {
-  const { items, configHooks, plan } = releasePlan;
-  const findPlannedObject = (ref: ObjectRef): KubeObject | undefined =>
-    [...items, ...configHooks].find(
-      (item) =>
-        toCacheKey(item.ref) === toCacheKey(ref) ||
-        (ref.kind === 'Secret' && findGeneratedSecretName(item.afterRelease) === ref.name),
-    )?.afterRelease;
-  const hooks = plan.migrations.filter(({ when }) => when === 'before').map(({ ref }) => ref);
-  const createdRefs = [...items.filter(({ live }) => live === null).map(({ ref }) => ref), ...hooks];
-  const isCreatedByRelease = (kind: string, name: unknown): boolean =>
-    createdRefs.some((ref) => ref.kind === kind && ref.name === name);
-  const withoutPendingPodReferences = (request: WriteRequest): WriteRequest => {
-    const { spec, ...pod } = asRecord(request.body);
-    const kinds: Readonly<Record<string, string>> = {
-      serviceAccountName: 'ServiceAccount',
-      serviceAccount: 'ServiceAccount',
-      priorityClassName: 'PriorityClass',
-    };
-    const keptEntries = Object.entries(asRecord(spec)).filter(
-      ([key, name]) => !isCreatedByRelease(kinds[key] ?? '', name),
-    );
-    return { ...request, body: { ...pod, spec: Object.fromEntries(keptEntries) } as Json };
-  };
-  return {
-    ...cluster,
-    read: async (ref, signal) => {
-      if (ref.kind !== 'ConfigMap' && ref.kind !== 'Secret') return cluster.read(ref, signal);
-      const value = findPlannedObject(ref);
-      return value === undefined ? cluster.read(ref, signal) : { kind: 'ok', value };
-    },
-    // The other workloads that get the image (the `followers` input) are listed with their new images. Otherwise
-    // pre-flight would report that they stay on the old image.
-    list: async (ref, signal) => {
-      const listResult = await cluster.list(ref, signal);
-      if (listResult.kind !== 'ok') return listResult;
-      if (ref.kind === 'NetworkPolicy' && getApiGroup(ref) === 'networking.k8s.io')
-        return { ...listResult, value: withEarlyNetworkPolicies(listResult.value, ref.namespace, releasePlan) };
-      if (plan.via !== 'followers') return listResult;
-      const toPlannedObject = (object: KubeObject): KubeObject =>
-        items.find(({ live }) => live?.metadata.uid === object.metadata.uid)?.afterRelease ?? object;
-      return { ...listResult, value: listResult.value.map(toPlannedObject) };
-    },
-    send: (request, options) =>
-      cluster.send(
-        options.dryRun && request.ref.kind === 'Pod' ? withoutPendingPodReferences(request) : request,
-        options,
-      ),
-  };
-};
-
-/**
  * These pre-flight rules warn about changes that are missed if only the pod template is released. They do not apply
  * when a whole application is released from its manifests or Helm chart.
  */
@@ -217,7 +158,8 @@ const buildMemberWholeReleasePlan = (
     ...(plan.helm && runsHelmLast && { helm: { ...plan.helm, runsLast: true, ...(movesPort && { movesPort }) } }),
   };
   if (member === members[0]) return { ...plan, ...ownFields };
-  return { ...plan, ...ownFields, changes: [], migrations: [], fieldOwners: {}, leavesTasksToLead: true };
+  const { trafficCheck: _checkedByLead, ...shared } = plan;
+  return { ...shared, ...ownFields, changes: [], migrations: [], fieldOwners: {}, leavesTasksToLead: true };
 };
 
 const pinTargetImages = (
@@ -233,12 +175,12 @@ const pinTargetImages = (
 };
 
 /** Adds the changed keys of the ConfigMaps and Secrets that this canary tests in a copy. */
-const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: WholeReleasePlan): Plan => {
+const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, hooks }: WholeReleasePlan): Plan => {
   const { target, configChanges } = rolloutPlan;
   if (configChanges === undefined) return rolloutPlan;
   const references = listConfigNames(asRecord(asRecord(target.template)['spec']));
   const tested = plan.configCopies.filter((copy) => references.some((config) => isSameConfig(config, copy)));
-  const keys = [...items, ...configHooks]
+  const keys = [...items, ...hooks]
     .filter(({ ref }) => ref.namespace === target.namespace && tested.some((copy) => isSameConfig(copy, ref)))
     .flatMap(({ live, afterRelease }) => listChangedConfigKeys(live, afterRelease));
   return { ...rolloutPlan, configChanges: collectConfigChanges(keys, configChanges) };

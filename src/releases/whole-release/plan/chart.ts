@@ -1,6 +1,7 @@
 // Determines the desired objects of a Helm release, from the rendered chart or, for `command: rollback`, from an
 // earlier revision.
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
+import { toRefKey } from '../../../base/kube/identity.ts';
 import { getObjectAnnotation, type KubeObject, SECRET } from '../../../base/kube/objects.ts';
 import { createObjectRef } from '../../../base/kube/refs.ts';
 import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
@@ -10,6 +11,7 @@ import { ok, problem } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
 import { type ApplyCandidate, buildFieldConflictFinding, findApplyConflicts } from '../helm/conflicts.ts';
+import { readFailedUpgradeObjects, withoutFailedUpgradeFields } from '../helm/failed-upgrades.ts';
 import { parseRenderedDocument, withLiveSecretValues } from '../helm/generated.ts';
 import { type HelmRevision, isRevisionPending } from '../helm/history.ts';
 import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
@@ -100,6 +102,14 @@ export const readDesiredHelmRelease = async (
     installedNumber === undefined ? ok(null) : await wholeRelease.readRevision(helm, installedNumber);
   if (!currentRevision.ok) return currentRevision;
   const installedObjects = currentRevision.value?.objects ?? [];
+  const failedRevisions = history.value
+    .filter(
+      ({ number, status }) => rollback === undefined && status === 'failed' && number > (installedNumber ?? number),
+    )
+    .map(({ number }) => number);
+  const failedObjects = await readFailedUpgradeObjects(wholeRelease, helm, failedRevisions);
+  if (!failedObjects.ok) return failedObjects;
+
   const source: ResultOrFindings<RenderedSource> =
     rollbackSource.value === null
       ? await renderChartForPlan(planning, helm, latestRevision === undefined, installedObjects, report)
@@ -133,11 +143,13 @@ export const readDesiredHelmRelease = async (
       ...(rollback !== undefined && { rollbackTo: rollback.targetRevision }),
       ...(rollback?.undoneDigest !== undefined && { undoneDigest: rollback.undoneDigest }),
       ...(chart?.hasHookWithData && latestRevision !== undefined && { hasHookWithData: true }),
+      ...(failedRevisions.length > 0 && { failedRevisions }),
       ...(hookJobs.length > 0 && { hookJobs }),
       ...(renderedRelease?.isServerSide && { isServerSide: true }),
       ...(chart !== undefined && chart.generated.length > 0 && { generatesValues: true }),
     },
     installedObjects,
+    failedUpgradeObjects: failedObjects.value,
     wasServerSide: currentRevision.value?.release.isServerSide === true,
     mustRun: !isUnchanged,
     isLeftOver: (live) => isLeftOverFromRollback(namespace, installedObjects, live),
@@ -145,7 +157,7 @@ export const readDesiredHelmRelease = async (
       simulateHelmUpgrade(
         installedObjects.find((object) => isSameKubeObject(namespace, object, desired)) ?? {},
         desired,
-        live,
+        withoutFailedUpgradeFields(failedObjects.value, desired, live),
       ),
   });
 };
@@ -153,7 +165,14 @@ export const readDesiredHelmRelease = async (
 /** Lists the objects of the deployed revision that Helm will delete. A rollback keeps data, and what is in use. */
 export const planHelmDeletions = async (
   planning: PlanningContext,
-  { installedObjects = [], undoneRevisionHooks = [], objects, migrations, helm }: DesiredRelease,
+  {
+    installedObjects = [],
+    failedUpgradeObjects = [],
+    undoneRevisionHooks = [],
+    objects,
+    migrations,
+    helm,
+  }: DesiredRelease,
   locate: ObjectLocator,
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
@@ -167,7 +186,14 @@ export const planHelmDeletions = async (
     const live = await wholeRelease.cluster.read(ref, signal);
     return live.kind === 'missing' || (live.kind === 'ok' && hasKeepResourcePolicy(live.value)) ? [] : [ref];
   });
-  return ok({ deleted: deleted.flat() });
+  const leftovers = failedUpgradeObjects
+    .filter(
+      (object) => ![...desiredObjects, ...installedObjects].some((other) => isSameKubeObject(namespace, object, other)),
+    )
+    .flatMap((object) => locate(object) ?? []);
+  const distinctLeftovers = [...new Map(leftovers.map((ref) => [toRefKey(ref), ref])).values()];
+  const removal = await planRollbackDeletions(planning, distinctLeftovers, desiredObjects, report);
+  return removal.ok ? ok({ deleted: [...deleted.flat(), ...removal.value.deleted] }) : removal;
 };
 
 export const checkServerSideApplyConflicts = async (

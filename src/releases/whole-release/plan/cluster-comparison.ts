@@ -103,6 +103,7 @@ export const compareReleaseObjectsWithCluster = async (
   const locate = await createObjectRefResolver(planning, [
     ...releaseObjects,
     ...(desiredRelease.installedObjects ?? []),
+    ...(desiredRelease.failedUpgradeObjects ?? []),
     ...(desiredRelease.configHooks ?? []),
     ...(desiredRelease.undoneRevisionHooks ?? []),
   ]);

@@ -1,5 +1,6 @@
 // Chooses the Helm revision that `command: rollback` restores, and determines its objects.
 import { createFinding, type ReportFinding } from '../../../base/findings/finding.ts';
+import { listChangedPaths } from '../../../base/kube/changed-paths.ts';
 import { withoutImageDigest } from '../../../base/kube/image-name.ts';
 import { parseLastReleaseAnnotation } from '../../../base/kube/last-release.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
@@ -14,6 +15,7 @@ import { parseReleaseRecord, readReleaseRecord } from '../objects/record.ts';
 import { mayOwnVolumeClaims, withDataPreserved } from '../objects/retention.ts';
 import { listNewHooks, restoreRevisionHooks } from '../rollback/helm-hooks.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
+import { toRecordedContent } from '../rollback/replaced.ts';
 import type { InstalledRevision } from '../run/session.ts';
 import {
   computeReleaseDigest,
@@ -29,7 +31,7 @@ import {
   readLiveObjectsAndDiff,
 } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { aboutSkippedAction, checkDataPreserved, readRecordedEntries } from './rollback.ts';
+import { aboutSkippedAction, checkDataPreserved, readRecordedEntries, reportLaterEdits } from './rollback.ts';
 
 export interface HelmRollbackSource
   extends ReleaseSource,
@@ -149,6 +151,31 @@ const findRecordOfRevision = (
     : null;
 };
 
+/** Without a rollback record, Helm resets every field of the chart that was edited since its last revision. */
+const checkEditsOnTopOfRevision = async (
+  planning: PlanningContext,
+  { objects }: InstalledRevision,
+  report: ReportFinding,
+): Promise<void> => {
+  const preview = await previewHelmWrites(
+    planning,
+    objects,
+    objects.filter((object) => !mayOwnVolumeClaims(object)),
+  );
+  for (const { ref, live, afterRelease } of preview.ok ? preview.value : []) {
+    if (live === null) continue;
+    // An autoscaler writes `replicas`, and the rollback keeps its count.
+    const paths = listChangedPaths(toRecordedContent(live), toRecordedContent(afterRelease), '').filter(
+      (path) => path !== '.spec.replicas',
+    );
+    reportLaterEdits(
+      ref,
+      paths.map((path) => ({ path: path.slice(1), isKept: false })),
+      report,
+    );
+  }
+};
+
 const toHookMigration = (object: KubeObject): SourceMigration => ({
   object,
   origin: 'hook',
@@ -189,8 +216,11 @@ export const loadHelmRollback = async (
     targetObjects: target.value.objects,
     installedObjects: current.value.objects,
     rollbackEntries: entries.value ?? [],
+    onLaterEdits: (ref, edits) => reportLaterEdits(ref, edits, report),
   });
   if (!objects.ok) return objects;
+  if (entries.value === null && history.at(-1)?.wasLive)
+    await checkEditsOnTopOfRevision(planning, current.value, report);
   const hookRollback = {
     wholeRelease,
     namespace,

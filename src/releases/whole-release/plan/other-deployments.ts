@@ -1,6 +1,7 @@
 // Tracks the Deployments that a release affects, but that `deployment` does not name. They are listed in the release
 // record, where a later step for one of them looks them up.
 
+import { isListedInAllowInput } from '../../../base/findings/allow.ts';
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { DEPLOYMENT, type KubeObject } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
@@ -39,6 +40,7 @@ export const hasStaleConfig = ({ deployments }: PlanningContext, deployment: Kub
 
 export interface OtherDeployments {
   readonly untested: readonly DeploymentVersion[];
+  readonly untestedServices: readonly string[];
   readonly staleReaders: readonly DeploymentVersion[];
 }
 
@@ -107,6 +109,9 @@ export const findAffectedOtherDeployments = (
   const untouchedDeployments = untouched.filter(isDeployment);
   return {
     untested: untested.map(toDeploymentVersion),
+    untestedServices: isListedInAllowInput('service-without-canary', spec.clusterOptions.allow)
+      ? []
+      : serving.map(({ metadata }) => metadata.name),
     staleReaders: untouchedDeployments
       .filter((deployment) => readers.includes(deployment) || isListedVersion(deployment, record?.staleReaders))
       .map(toDeploymentVersion),

@@ -2,7 +2,9 @@
 // cluster.
 
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
+import { isSameConfig } from '../../../base/kube/config-names.ts';
 import { recordFieldOwners } from '../../../base/kube/field-owners.ts';
+import { toRefKey } from '../../../base/kube/identity.ts';
 import type { ResourceKind } from '../../../base/kube/refs.ts';
 import { isRollingWorkloadKind, listWorkloadImages } from '../../../base/kube/workloads.ts';
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
@@ -22,8 +24,9 @@ import { orderReleaseObjectChanges, type ReleaseOrder } from './order.ts';
 import { findAffectedOtherDeployments, type OtherDeployments } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { checkLatePrerequisites, listExtensions } from './prerequisites.ts';
-import type { NamedDeployment, WholeReleasePlan } from './release-plan.ts';
+import type { NamedDeployment, PlannedCanary, WholeReleasePlan } from './release-plan.ts';
 import { aboutSkippedAction } from './rollback.ts';
+import { planTrafficCheck } from './traffic-paths.ts';
 
 interface PlannedChanges extends ReleaseOrder, Pick<WholeReleasePlan, 'namedDeployments' | 'canaries'> {}
 
@@ -104,7 +107,7 @@ const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext, report:
   report('rollback-incomplete', { ...aboutSkippedAction(`undo the migration ${migrations.join(', ')}`), advice });
 };
 
-const NO_OTHER_DEPLOYMENTS: OtherDeployments = { untested: [], staleReaders: [] };
+const NO_OTHER_DEPLOYMENTS: OtherDeployments = { untested: [], untestedServices: [], staleReaders: [] };
 
 const buildReleasePlanFromClusterDiff = (
   planning: PlanningContext,
@@ -136,6 +139,13 @@ const buildReleasePlanFromClusterDiff = (
       ? NO_OTHER_DEPLOYMENTS
       : findAffectedOtherDeployments(planning, { items, changes, changedConfig }, report);
 
+  const newDeployments = namedDeployments
+    .filter(
+      ({ live, plannedObject }) =>
+        plannedObject !== undefined &&
+        (live === null || changes.some(({ ref, when }) => ref === plannedObject.ref && when === 'before')),
+    )
+    .map(({ ref }) => ref.name);
   const extendedObjects = listExtensions(items, changes);
   const { keptConfig = [], keptObjects = [] } = deletions;
   const staleRollbackRecords = [...new Set(namedDeployments.flatMap(({ live }) => listRollbackRecordNames(live)))];
@@ -169,6 +179,8 @@ const buildReleasePlanFromClusterDiff = (
     ...(staleRollbackRecords.length > 0 && { staleRollbackRecords }),
     ...(haltMessage !== undefined && { haltMessage }),
     ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
+    ...(others.untestedServices.length > 0 && { untestedServices: others.untestedServices }),
+    ...(newDeployments.length > 0 && { newDeployments }),
     ...(others.staleReaders.length > 0 && { staleReaders: others.staleReaders }),
   };
   // Another tool's deploy leaves no record, so its Jobs would look new in every run.
@@ -180,7 +192,8 @@ const buildReleasePlanFromClusterDiff = (
   const hasChanges =
     desiredRelease.mustRun === true || isRetryOfIncompleteRelease(planning) || hasNewJobs || hasChangedObjects;
   checkJobSchedule(desiredRelease, plan, report);
-  return { plan, items, configHooks, namedDeployments, canaries, hasChanges, permissions };
+  const hooksByKey = new Map([...comparison.persistentHooks, ...configHooks].map((hook) => [toRefKey(hook.ref), hook]));
+  return { plan, items, hooks: [...hooksByKey.values()], namedDeployments, canaries, hasChanges, permissions };
 };
 
 /**
@@ -207,25 +220,37 @@ export const planMultiObjectRelease = async (
   }
   const movingTags = await planMovingTags(planning, planned, report);
   checkLatePrerequisites(planned, report);
-  return ok({ ...planned, plan: { ...planned.plan, ...movingTags }, warnings });
+  const traffic = await planTrafficCheck(planning, planned, report);
+  if (!traffic.ok) return traffic;
+  return ok({ ...planned, plan: { ...planned.plan, ...movingTags, ...traffic.value }, warnings });
 };
 
 /**
- * Adapts the plan of a release that has nothing for a canary to test. Helm runs the chart's hooks itself in that case,
- * unless a hook may hold data.
+ * Adapts the plan of a release that runs no canary. Helm runs the chart's hooks itself in that case, unless a hook may
+ * hold data. `skippedCanaries` are the Deployments whose pods change all the same.
  */
-export const toPlanWithoutCanary = (plan: PlannedWholeRelease, deployments: readonly string[]): PlannedWholeRelease => {
+export const toPlanWithoutCanary = (
+  plan: PlannedWholeRelease,
+  deployments: readonly string[],
+  skippedCanaries: readonly PlannedCanary[] = [],
+): PlannedWholeRelease => {
   const runsHooks = plan.helm?.hasHookWithData === true || plan.helm?.rollbackTo !== undefined;
   const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
   const isStableDeploymentChange = ({ ref }: ObjectChange): boolean =>
     ref.kind === 'Deployment' && deployments.includes(ref.name);
   const adoptsObjects = plan.changes.some(({ action, when }) => action === 'update' && when === 'before');
   const writesBeforeUpgrade = plan.via !== 'helm' || migrations.length > 0 || adoptsObjects;
-  const changes = plan.changes
-    .filter((change) => plan.via !== 'followers' || !isStableDeploymentChange(change))
+  // With `--no-hooks`, only the promotion of its copy writes a hook that stable reads before stable is updated.
+  const isWrittenFromCopy = ({ ref }: ObjectChange): boolean =>
+    migrations.some(({ isHook }) => isHook) && plan.configCopies.some((copy) => copy.isHook && isSameConfig(copy, ref));
+  const restarts = skippedCanaries
+    .filter(({ restartsStable }) => restartsStable)
+    .map(({ ref }): ObjectChange => ({ ref, action: 'restart', when: 'after' }));
+  const changes = [...plan.changes, ...restarts]
+    .filter((change) => plan.via !== 'followers' || skippedCanaries.length > 0 || !isStableDeploymentChange(change))
     .map(
       (change): ObjectChange =>
-        change.when === 'canary' || (change.when === 'before' && !writesBeforeUpgrade)
+        (change.when === 'canary' && !isWrittenFromCopy(change)) || (change.when === 'before' && !writesBeforeUpgrade)
           ? { ...change, when: 'after' }
           : change,
     );
@@ -242,7 +267,7 @@ export const toPlanWithoutCanary = (plan: PlannedWholeRelease, deployments: read
     extendedObjects:
       plan.extendedObjects?.filter(({ kind }) => migrations.length > 0 || kind === 'CustomResourceDefinition') ?? [],
   };
-  if (writesBeforeUpgrade || plan.helm === undefined) return directPlan;
+  if (writesBeforeUpgrade || skippedCanaries.length > 0 || plan.helm === undefined) return directPlan;
   // If the action writes no object before `helm upgrade`, Helm may generate the chart's random values itself. The
   // values that were generated during planning need not be reused.
   const { generatesValues: _hasGenerated, ...helm } = plan.helm;

@@ -30,6 +30,8 @@ export interface DesiredRelease
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
   /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
   readonly installedObjects?: readonly KubeObject[];
+  /** The objects of the Helm upgrades that have failed since the current revision. */
+  readonly failedUpgradeObjects?: readonly KubeObject[];
   /** In a rollback without Helm, the objects that the undone release created. */
   readonly createdByUndoneRelease?: readonly ObjectRef[];
   /** The rendered chart, or the revision that a rollback restores. */

@@ -79,20 +79,6 @@ export const listExtensions = (
     )
     .map(({ ref }) => ref);
 
-/** Returns the NetworkPolicies as they will be while the canary runs. The canary's copies are made from those. */
-export const withEarlyNetworkPolicies = (
-  livePolicies: readonly KubeObject[],
-  namespace: string,
-  { items, plan }: WholeReleasePlan,
-): readonly KubeObject[] => {
-  const policies = new Map(livePolicies.map((policy) => [policy.metadata.name, policy]));
-  for (const item of items.filter((candidate) => isNetworkPolicy(candidate) && candidate.ref.namespace === namespace)) {
-    if (isAppliedEarly(item, plan.changes)) policies.set(item.ref.name, item.afterRelease);
-    else if (item.live !== null) policies.set(item.ref.name, withAdditions(item.live, item.afterRelease));
-  }
-  return [...policies.values()];
-};
-
 const checkLatePolicy = (item: PlannedObject, changes: readonly ObjectChange[], report: ReportFinding): void => {
   const { ref, live, afterRelease } = item;
   if (

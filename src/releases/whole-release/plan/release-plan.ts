@@ -24,7 +24,8 @@ export interface WholeReleasePlan {
   readonly plan: PlannedWholeRelease;
   /** Every object of the release, whether or not it changes. */
   readonly items: readonly PlannedObject[];
-  readonly configHooks: readonly PlannedObject[];
+  /** The hooks that stay in the cluster, such as a ConfigMap or a volume claim. */
+  readonly hooks: readonly PlannedObject[];
   /** The Deployments in `deployment`. */
   readonly namedDeployments: readonly NamedDeployment[];
   /** Those of the named Deployments that get a canary. */

@@ -15,6 +15,7 @@ import { mapInBatches } from '../../../base/util/batches.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { checkRbacPermissions } from '../../../preflight/rbac.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
+import type { LaterEdit } from '../objects/undo.ts';
 import { readRollbackRecords } from '../rollback/record-store.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { findCreatedObjectsToKeep } from '../tasks/created-objects.ts';
@@ -25,9 +26,9 @@ import type { PlanningContext } from './planning.ts';
 import type { Deletions } from './prune.ts';
 import type { WholeReleasePlan } from './release-plan.ts';
 
-export const aboutSkippedAction = (action: string): FindingDetails => ({
+export const aboutSkippedAction = (action: string, subject = 'rollback'): FindingDetails => ({
   where: 'command',
-  message: `The rollback does not ${action}`,
+  message: `The ${subject} does not ${action}`,
 });
 
 export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
@@ -72,9 +73,9 @@ export const checkDataPreserved = (refs: readonly Pick<ObjectRef, 'kind' | 'name
   report('rollback-incomplete', { ...aboutSkippedAction(skipped), advice: 'If that is safe, change it by hand' });
 };
 
-/** Plans the removal of the objects that the undone release created. `remainingObjects` has the others. */
+/** Plans the removal of the objects that an undone release or a failed Helm upgrade created. `remainingObjects` has the others. */
 export const planRollbackDeletions = async (
-  { wholeRelease, namespace, signal }: PlanningContext,
+  { wholeRelease, namespace, signal, spec }: PlanningContext,
   createdRefs: readonly ObjectRef[],
   remainingObjects: readonly KubeObject[],
   report: ReportFinding,
@@ -94,8 +95,9 @@ export const planRollbackDeletions = async (
   }
   const deleted = created.map(({ ref }) => ref).filter((ref) => !keptObjects.includes(ref));
   const skippedAction = `delete ${formatObjectNames(keptObjects)}, because they may hold data or be in use`;
-  const advice = `If they are not needed once the rollback is complete, run:\n${formatDeleteCommands(keptObjects)}`;
-  if (keptObjects.length > 0) report('rollback-incomplete', { ...aboutSkippedAction(skippedAction), advice });
+  const subject = spec.command === 'rollback' ? 'rollback' : 'release';
+  const advice = `If they are not needed once the ${subject} is complete, run:\n${formatDeleteCommands(keptObjects)}`;
+  if (keptObjects.length > 0) report('rollback-incomplete', { ...aboutSkippedAction(skippedAction, subject), advice });
   // A route goes before its Service, and a workload before its config.
   return ok({ deleted: deleted.toReversed(), keptObjects });
 };
@@ -105,4 +107,20 @@ export const checkRollbackRestoresSomething = ({ plan, hasChanges }: WholeReleas
   const message = 'The rollback cannot undo any change of the last release';
   const advice = 'Release the earlier commit with `command: run`';
   report('rollback-restores-nothing', { where: 'command', message, advice });
+};
+
+const MAX_NAMED_FIELDS = 10;
+
+/** Names the fields, and never their values, which may be secret. */
+export const reportLaterEdits = (ref: ObjectRef, edits: readonly LaterEdit[], report: ReportFinding): void => {
+  const where = `${ref.kind} ${ref.name}`;
+  for (const [isKept, group] of Map.groupBy(edits, (edit) => edit.isKept)) {
+    const paths = [...new Set(group.map(({ path }) => path))];
+    const fields = `${paths.slice(0, MAX_NAMED_FIELDS).join(', ')}${paths.length > MAX_NAMED_FIELDS ? ' and more' : ''}`;
+    const message = `${where} was edited after the last release. The rollback ${isKept ? 'keeps' : 'overwrites'} the edit of ${fields}`;
+    const advice = isKept
+      ? 'Check that the earlier version works with it'
+      : 'If it is still needed, repeat it afterwards';
+    report('rollback-later-edit', { where, message, advice });
+  }
 };

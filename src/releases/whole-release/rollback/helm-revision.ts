@@ -7,14 +7,14 @@ import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
-import { toCanonicalJson } from '../../../base/util/shape.ts';
+import { asRecord, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import { readStoredHelmRevision } from '../helm/storage.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { withDataPreserved } from '../objects/retention.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
-import { undoObjectChange } from '../objects/undo.ts';
+import { correctManifestFields, type LaterEdit } from '../objects/undo.ts';
 import { createObjectRefResolver, formatObjectName, isSameKubeObject, withNameAndNamespace } from '../plan/compare.ts';
 import type { WholeRelease } from '../run/session.ts';
 import { concatResultLists, type ResultOrFindings } from '../source/manifests.ts';
@@ -38,15 +38,27 @@ export interface HelmRollback {
   readonly installedObjects: readonly KubeObject[];
   /** The entries of the rollback record of the installed revision. The list is empty if it has no record. */
   readonly rollbackEntries: readonly ReplacedObject[];
+  readonly onLaterEdits?: (ref: ObjectRef, edits: readonly LaterEdit[]) => void;
 }
 
 const toComparable = (object: KubeObject): KubeObject => withoutAllocatedAddresses(toRecordedContent(object));
 const isSameContent = (a: KubeObject, b: KubeObject): boolean =>
   toCanonicalJson(toComparable(a)) === toCanonicalJson(toComparable(b));
 
+/** Helm may have generated another password than the record predicted. That is the release's change, and no later edit. */
+const withRenderedData = (
+  entries: readonly ReplacedObject[],
+  rendered: KubeObject | undefined,
+): readonly ReplacedObject[] => {
+  const last = entries.at(-1);
+  const data = rendered && withStringDataEncoded(rendered)['data'];
+  if (!last?.after || !isRecord(data)) return entries;
+  return entries.with(-1, { ...last, after: { ...last.after, data: { ...asRecord(last.after['data']), ...data } } });
+};
+
 /** Returns the manifest itself if Helm makes the wanted object of it. */
 const correctManifest = async (
-  { wholeRelease, namespace, installedObjects, rollbackEntries }: HelmRollback,
+  { wholeRelease, namespace, installedObjects, rollbackEntries, onLaterEdits }: HelmRollback,
   ref: ObjectRef,
   manifest: KubeObject,
   live: KubeObject | null,
@@ -58,8 +70,10 @@ const correctManifest = async (
 
   // An object that the release left alone has no entries, and stays as it is.
   const isRecorded = rollbackEntries.length > 0 && (live === null || current?.apiVersion === manifest.apiVersion);
-  let wanted =
-    (isRecorded ? restoreReplacedObject(listEntriesOfObject(rollbackEntries, ref), live) : null) ?? helmResult;
+  const entries = withRenderedData(listEntriesOfObject(rollbackEntries, ref), current);
+  const edits: LaterEdit[] = [];
+  let wanted = (isRecorded ? restoreReplacedObject(entries, live, (edit) => edits.push(edit)) : null) ?? helmResult;
+  onLaterEdits?.(ref, edits);
   wanted = withDataPreserved(wanted, live);
   if (live !== null && !isSameContent(wanted, live) && (await isClaimOperatorResource(wholeRelease, live)))
     wanted = { ...wanted, spec: live['spec'] };
@@ -67,7 +81,7 @@ const correctManifest = async (
 
   const stored = await predictStoredObject(wholeRelease.cluster, ref, live, helmResult);
   const storedWanted = live === null ? wanted : await predictStoredObject(wholeRelease.cluster, ref, live, wanted);
-  const corrected = undoObjectChange(toComparable(storedWanted), toComparable(stored), target);
+  const corrected = correctManifestFields(toComparable(storedWanted), toComparable(stored), target);
   return toCanonicalJson(corrected) === toCanonicalJson(target) ? manifest : corrected;
 };
 

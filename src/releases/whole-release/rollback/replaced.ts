@@ -1,4 +1,6 @@
 // The entries of a rollback record, and the objects that they restore. Everything here is pure.
+
+import { hasHashedEnvValues, withEnvValuesRestored } from '../../../base/kube/env-digests.ts';
 import { ANNOTATION_PREFIX } from '../../../base/kube/fencing-tokens.ts';
 import { type KubeObject, readLastAppliedConfig, withSpecFields } from '../../../base/kube/objects.ts';
 import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
@@ -9,7 +11,7 @@ import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/
 import { withoutAddedEntries } from '../objects/additions.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
 import { isDataHoldingKind } from '../objects/retention.ts';
-import { undoObjectChange } from '../objects/undo.ts';
+import { type LaterEdit, undoObjectChange } from '../objects/undo.ts';
 
 export const groupReplacedObjects = (
   entries: readonly ReplacedObject[],
@@ -48,6 +50,13 @@ export const withoutAllocatedAddresses = (object: KubeObject): KubeObject => {
   return { ...object, spec };
 };
 
+/** A job that resumed the release recorded digests of the new `env` values, which must not look like later edits. */
+const withKnownEnvValues = (recorded: KubeObject, live: KubeObject): KubeObject => {
+  const template = getWorkloadPodTemplate(recorded);
+  if (!hasHashedEnvValues(template)) return recorded;
+  return withSpecFields(recorded, { template: withEnvValuesRestored(template, [getWorkloadPodTemplate(live)]) });
+};
+
 /**
  * Returns one object as it is without these writes, or null if it does not exist and is not to be created. Only what
  * the release itself deleted comes back. A Job would run again, and a new claim would be empty, so neither does.
@@ -55,6 +64,7 @@ export const withoutAllocatedAddresses = (object: KubeObject): KubeObject => {
 export const restoreReplacedObject = (
   entries: readonly ReplacedObject[],
   live: KubeObject | null,
+  onLaterEdit?: (edit: LaterEdit) => void,
 ): KubeObject | null => {
   if (live === null) {
     const original = entries[0]?.before ?? null;
@@ -64,7 +74,8 @@ export const restoreReplacedObject = (
   }
   let restored = live;
   for (const { before, after } of entries.toReversed())
-    if (before !== null && after !== null) restored = undoObjectChange(before, after, restored);
+    if (before !== null && after !== null)
+      restored = undoObjectChange(before, withKnownEnvValues(after, restored), restored, onLaterEdit);
   return restored;
 };
 

@@ -1,4 +1,4 @@
-// Runs a release that needs no canary: a first install, or changes that do not affect stable's pods. No state is saved.
+// Runs a release without a canary, because it needs none or none can be placed. No state is saved.
 // If the run is killed, the next run applies the remaining differences.
 
 import { sleepUncancelled } from '../../../base/calls/retry.ts';
@@ -10,8 +10,10 @@ import {
   type WholeReleaseStep,
 } from '../../../base/model/whole-release.ts';
 import { formatDuration } from '../../../base/util/format.ts';
+import type { UnknownRecord } from '../../../base/util/shape.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { LockLossCheck } from '../../../core/rollout/run.ts';
+import { listPodTemplateTasks } from '../tasks/pod-template.ts';
 import { buildWriteReleaseRecordTask } from '../tasks/release-record.ts';
 import type { Task } from '../tasks/result.ts';
 import { listTasksForReleasePhase } from '../tasks/steps.ts';
@@ -23,6 +25,8 @@ export interface DirectReleaseOptions {
   readonly checkLockLoss: LockLossCheck;
   readonly timeoutMs: Ms;
   readonly warn: (text: string) => void;
+  /** Set if only stable's pod template is released. */
+  readonly podTemplate?: UnknownRecord | undefined;
 }
 
 const POLL_INTERVAL_MS: Ms = 1_000;
@@ -92,6 +96,12 @@ export const applyWithoutCanary = async (
   options: DirectReleaseOptions,
 ): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
   const giveUpAt = context.wholeRelease.clock.now() + options.timeoutMs;
+  if (options.podTemplate !== undefined) {
+    const tasks = listPodTemplateTasks(context, options.podTemplate);
+    const { stopReason } = await runReleaseTasksUntilDone(context, tasks, options, giveUpAt);
+    return stopReason && { reason: stopReason, isRolledBack: false };
+  }
+
   // The clean-up depends on which tasks have started, such as a migration or Helm.
   let startTimes: WholeReleaseProgress['startTimes'] = {};
   const runPhase = async (step: WholeReleaseStep): Promise<Reason | null> => {

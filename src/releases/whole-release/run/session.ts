@@ -6,6 +6,7 @@ import type { RecordedRelease } from '../../../base/model/rollback-record.ts';
 import type { GeneratedDocument, WholeReleaseSpec } from '../../../base/model/whole-release.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
+import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import type { Tools } from '../../../base/ports/whole-release.ts';
 import { type Ms, ok, problem } from '../../../base/util/units.ts';
 import type { SecretMasker } from '../../../config/secrets/masker.ts';
@@ -58,6 +59,7 @@ export interface InstalledRevision {
 export interface WholeRelease {
   readonly cluster: Cluster;
   readonly clock: Clock;
+  readonly routers: readonly TrafficRouter[];
   /**
    * The inputs that describe the application, such as `helm` and `apply`. Undefined if the job has none of them, as
    * with `command: sweep`.
@@ -99,7 +101,8 @@ export interface WholeRelease {
   readRevision(helm: HelmClient, number: number): Promise<ResultOrFindings<InstalledRevision>>;
 }
 
-export interface WholeReleaseOptions extends Pick<WholeRelease, 'cluster' | 'clock' | 'spec' | 'secrets' | 'tools'> {
+export interface WholeReleaseOptions
+  extends Pick<WholeRelease, 'cluster' | 'clock' | 'routers' | 'spec' | 'secrets' | 'tools'> {
   readonly contextName: string | null;
   readonly writeToJobLog: (text: string) => void;
 }
@@ -111,6 +114,7 @@ const NO_INPUTS_FINDING: Finding = createFinding('apply-unreadable', {
 
 export const createWholeRelease = ({
   cluster,
+  routers,
   clock,
   spec,
   secrets,
@@ -216,6 +220,7 @@ export const createWholeRelease = ({
   const pendingRevisions = new Map<string, PendingWatch>();
   return {
     cluster,
+    routers,
     clock,
     spec,
     secrets,

@@ -22,6 +22,7 @@ import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/reco
 import { loadUndoneRelease } from '../rollback/undone-release.ts';
 import { listManifestObjects, type ReleaseSource } from '../source/manifests.ts';
 import { formatObjectNames } from './early-objects.ts';
+import { removeFailedUpgradeFields } from './failed-upgrades.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
 import { annotateStableAndRunHelm, loadRevisionContent, rollBackHelmRelease } from './helm-rollback.ts';
 import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
@@ -151,6 +152,8 @@ const upgradeHelmRelease = async (
   const conflictResult = await resolveFieldConflicts(context, helm, objects);
   if (conflictResult.kind !== 'done') return conflictResult;
 
+  const removal = await removeFailedUpgradeFields(context);
+  if (removal.kind !== 'done') return removal;
   const autoscaled = await readAutoscaledWorkloads(context);
   if (!autoscaled.ok) return autoscaled.problem;
   const runsHooks =

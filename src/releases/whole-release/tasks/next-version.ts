@@ -4,6 +4,7 @@ import type { KubeObject } from '../../../base/kube/objects.ts';
 import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { withPinnedImages } from '../../../base/kube/workloads.ts';
 import { ok, problem } from '../../../base/util/units.ts';
+import { withoutFailedUpgradeFields } from '../helm/failed-upgrades.ts';
 import { simulateKubectlApply, withLastAppliedAnnotation } from '../objects/apply.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { simulateDeployByOtherTool } from '../objects/other-tool.ts';
@@ -11,7 +12,7 @@ import { withAutoscaledReplicas } from '../objects/replicas.ts';
 import { withDataPreserved } from '../objects/retention.ts';
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { loadUndoneRelease, readUndoneWrites } from '../rollback/undone-release.ts';
-import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
+import { findObjectByRef, loadFailedUpgradeObjects, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
 import { type TaskInput, toTaskError } from './result.ts';
 import type { TaskContext } from './task.ts';
 
@@ -44,7 +45,8 @@ const loadVersionFromFiles = async (
   if (context.plan.helm === undefined) return ok(simulateManifestApply(context, desired.value, live));
   if (live === null) return desired;
   const installed = findObjectByRef(await loadInstalledObjects(context), ref, context.stable.namespace);
-  return ok(simulateHelmUpgrade(installed ?? {}, desired.value, live));
+  const upgraded = simulateHelmUpgrade(installed ?? {}, desired.value, live);
+  return ok(withoutFailedUpgradeFields(await loadFailedUpgradeObjects(context), desired.value, upgraded));
 };
 
 /** Returns the object as the release leaves it, before the API server fills in defaults, or null to leave it alone. */

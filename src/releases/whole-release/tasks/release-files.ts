@@ -10,6 +10,7 @@ import { type GeneratedDocument, generatedDocumentsSchema } from '../../../base/
 import { asRecord, asString, parseJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
+import { readFailedUpgradeObjects } from '../helm/failed-upgrades.ts';
 import { buildCreateRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { generateObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import { restoreRevisionHooks } from '../rollback/helm-hooks.ts';
@@ -235,3 +236,11 @@ export const findObjectByRef = (
       (metadata.name ? metadata.name === ref.name : ref.name.startsWith(String(asRecord(metadata)['generateName']))) &&
       (ref.namespace === '' || (metadata.namespace || namespace) === ref.namespace),
   );
+
+/** Loads the objects of the Helm upgrades that had failed when the plan was made. */
+export const loadFailedUpgradeObjects = async (context: TaskContext): Promise<readonly KubeObject[]> => {
+  const helm = findHelmClientForPlannedRelease(context);
+  const objects =
+    helm && (await readFailedUpgradeObjects(context.wholeRelease, helm, context.plan.helm?.failedRevisions ?? []));
+  return objects?.ok ? objects.value : [];
+};

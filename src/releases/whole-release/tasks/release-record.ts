@@ -128,8 +128,8 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
  * kill between two patches would undo a finished rollback. A rollout writes this annotation when it ends.
  */
 const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject): Record<string, string> => {
-  if (run.order === undefined) return {};
-  const previous = parseLastReleaseAnnotation(live);
+  const { rollbackRunId, ...previous } = parseLastReleaseAnnotation(live);
+  if (run.order === undefined && rollbackRunId === undefined && !isRollbackPlan(plan)) return {};
   const fields = isRollbackPlan(plan) ? buildLastRollbackFields(previous, run) : { releasedBy: pickRunAttempt(run) };
   return { [LAST_RELEASE_ANNOTATION]: JSON.stringify({ ...previous, ...fields }) };
 };

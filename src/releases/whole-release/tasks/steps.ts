@@ -33,6 +33,7 @@ import {
 } from './config-copies.ts';
 import { buildCreateBeforeCanaryTask, buildRemoveCreatedByAnnotationTask } from './early-objects.ts';
 import { buildKeepExtensionTask, listExtensionTasks } from './extensions.ts';
+import { listDeleteFailedUpgradeObjectTasks } from './failed-upgrades.ts';
 import { buildHandOverTask } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
 import { buildDeleteNewHookTask, buildFinishHookTask, listObjectHooks } from './hooks.ts';
@@ -56,6 +57,7 @@ import { buildWriteReleaseRecordTask } from './release-record.ts';
 import { createTaskFailure, type Task, undoingOnFailure } from './result.ts';
 import { buildRevertScaleUpTask, buildScaleUpTask, listScaleUpsOfStable } from './scale-up.ts';
 import { buildTaskKey, type TaskContext } from './task.ts';
+import { listVerifyTrafficTasks } from './verify-traffic.ts';
 
 const listChangesInPhases = (
   { plan }: TaskContext,
@@ -224,6 +226,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: WholeRelease
   const possibleNewHooks = context.plan.changes.filter(
     ({ action }) => action === 'delete' && helm?.rollbackTo !== undefined,
   );
+  const lateJobTasks = listMigrationPhaseTasks(context, 'after');
   const failureTasks: Task[] = [];
   if (haltMessage !== undefined)
     failureTasks.push({ key: 'unrestored', run: async () => createTaskFailure('release-incomplete', haltMessage) });
@@ -232,6 +235,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: WholeRelease
     recordTask,
     // New hooks are deleted before any wait, because a run that completes a halted rollback cannot list them.
     ...possibleNewHooks.map(({ ref }) => buildDeleteNewHookTask(context, ref)),
+    ...listDeleteFailedUpgradeObjectTasks(context),
     ...listChangesInPhases(context, 'before').map((change) => buildRemoveCreatedByAnnotationTask(context, change)),
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
       .filter(isAppliedByAction)
@@ -240,7 +244,9 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: WholeRelease
     ...listChangesInPhases(context, 'last')
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
-    ...listMigrationPhaseTasks(context, 'after'),
+    ...listVerifyTrafficTasks(context),
+    ...lateJobTasks,
+    ...(lateJobTasks.length > 0 ? listVerifyTrafficTasks(context, 'verify-traffic-after-jobs') : []),
     ...failureTasks,
     buildWriteReleaseRecordTask(context, 'complete'),
   ];

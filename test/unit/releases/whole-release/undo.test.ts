@@ -26,7 +26,7 @@ const readSettings = (worker: KubeObject) => {
 };
 
 const KEYS = ['a', 'b', 'c', 'd'];
-const anySettings = fc.dictionary(fc.constantFrom(...KEYS), fc.constantFrom('1', '2'), { noNullPrototype: true });
+const anySettings = fc.dictionary(fc.constantFrom(...KEYS), fc.constantFrom('1', '2', '3'), { noNullPrototype: true });
 
 test('undoing a change restores the object exactly, if nothing was edited since', () => {
   fc.assert(
@@ -38,21 +38,43 @@ test('undoing a change restores the object exactly, if nothing was edited since'
   );
 });
 
-test('undoing a change restores the fields that it changed, and keeps later edits of the others', () => {
+test('undoing a change keeps or names every later edit, and restores all other fields', () => {
   fc.assert(
     fc.property(anySettings, anySettings, anySettings, (before, after, live) => {
-      const entries = KEYS.map((key) => [key, before[key] === after[key] ? live[key] : before[key]]);
-      const expected = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
-      const undone = undoObjectChange(buildWorker(before), buildWorker(after), buildWorker(live));
+      const overwritten: string[] = [];
+      const undone = undoObjectChange(buildWorker(before), buildWorker(after), buildWorker(live), (edit) => {
+        if (!edit.isKept) overwritten.push(edit.path);
+      });
+      const [labels, env] = readSettings(undone);
 
-      expect(readSettings(undone)).toEqual([expected, expected]);
-      expect(readSettings(undoObjectChange(buildWorker(before), buildWorker(after), undone))).toEqual([
-        expected,
-        expected,
-      ]);
+      for (const key of KEYS) {
+        const pick = (path: string) => (live[key] === after[key] || overwritten.includes(path) ? before : live)[key];
+        expect(labels[key]).toBe(pick(`metadata.labels.${key}`));
+        expect(env[key]).toBe(pick(`spec.template.spec.containers[app].env[${key}]`));
+        if (before[key] && after[key] && live[key] && live[key] !== after[key])
+          expect([labels[key], env[key]]).toEqual([live[key], live[key]]);
+      }
+      expect(readSettings(undoObjectChange(buildWorker(before), buildWorker(after), undone))).toEqual([labels, env]);
     }),
     { numRuns: 500 },
   );
+});
+
+test.each([
+  ['an added path stays', '/', '/v2 /', '/v2 /blog /', '/blog /', []],
+  ['a removed path stays away', '/old /', '/old /v2 /', '/v2 /', '/', []],
+  ['an edit of the new path is named', '/v1', '/v2', '/v3', '/v1', ['spec.rules[0].http.paths']],
+])('in the rules of an Ingress, %s', (_, before, after, live, expected, named) => {
+  const build = (paths: string): KubeObject => ({
+    ...{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web' } },
+    spec: { rules: [{ host: 'shop.example', http: { paths: paths.split(' ').map((path) => ({ path })) } }] },
+  });
+  const paths: string[] = [];
+
+  expect(undoObjectChange(build(before), build(after), build(live), ({ path }) => paths.push(path))).toEqual(
+    build(expected),
+  );
+  expect(paths).toEqual(named);
 });
 
 test('a probe that a release added is removed whole, even if it was edited since', () => {

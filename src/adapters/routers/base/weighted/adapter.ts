@@ -2,6 +2,7 @@ import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import type { PatchOperation } from '../../../../base/kube/json-patch.ts';
 import type { KubeObject } from '../../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../../base/kube/refs.ts';
+import type { ServiceBackend } from '../../../../base/kube/service-host.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { Verification } from '../../../../base/model/traffic.ts';
 import type { SupportedRouteKind } from '../../../../base/ports/traffic-router.ts';
@@ -35,6 +36,8 @@ export interface Backend {
   /** JSON Patch `test` operations that fail if the backend's entry has moved within its list. */
   readonly identityPreconditions: readonly PatchOperation[];
   readonly fields: UnknownRecord;
+  /** Null if the backend is no Service. Unset if the route kind names Services only indirectly. */
+  readonly service?: ServiceBackend | null;
 }
 
 /** A part of a route object that splits requests between a list of backends. */

@@ -6,7 +6,7 @@ import type { Backend, BackendRole, RouteRule, ServiceNames } from './adapter.ts
 import { parseBackendWeight } from './rules.ts';
 
 /** The role, name and keys of one backend, as determined by a route adapter. */
-export interface BackendDescription {
+export interface BackendDescription extends Pick<Backend, 'service'> {
   /** Whether the backend is stable, the canary or another Service. */
   readonly role: BackendRole;
   /** The backend's name in messages. */
@@ -86,7 +86,7 @@ export const parseBackendList = (
   for (const [index, fields] of list.entries()) {
     const description = describeBackend(fields);
     if (description === null) return null;
-    const { role, name, pairKey, key, identityPointers } = description;
+    const { role, name, pairKey, key, identityPointers, service } = description;
     const occurrence = occurrencesByKey.get(key) ?? 0;
     occurrencesByKey.set(key, occurrence + 1);
     const entryPointer = `${listPointer}/${index}`;
@@ -101,6 +101,7 @@ export const parseBackendList = (
       key: `${key}#${occurrence}`,
       identityPreconditions: buildBackendIdentityTests(fields, entryPointer, identityPointers),
       fields,
+      ...(service !== undefined && { service }),
     });
   }
   return backends;

@@ -248,6 +248,12 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       if (adapter === null || adapter.handlesObject?.(object) === false) return null;
       return doesRouteSendTrafficToStable(adapter, object, service);
     },
+    listBackends: (object) => {
+      const namespace = object.metadata.namespace ?? '';
+      const rules = findAdapter(object)?.parseRules(object, toServiceNames({ namespace, name: '' }));
+      const backends = rules?.ok ? rules.value.flatMap((rule) => rule.backends) : [];
+      return backends.filter(({ weight }) => weight > 0).flatMap(({ service }) => service ?? []);
+    },
     listReads: (target) => [...target.routes, ...(definition.listRelatedReads?.(target) ?? [])],
     check: (cache, target, original) =>
       collectFindings((report) => {

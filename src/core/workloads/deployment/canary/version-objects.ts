@@ -1,6 +1,6 @@
 // Looks up the Kubernetes objects of stable and of the canary in the object cache.
 import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
-import { type Deployment, parseDeployment } from '../../../../base/kube/deployment.ts';
+import { type Deployment, getReplicaSetRevision, parseDeployment } from '../../../../base/kube/deployment.ts';
 import {
   DEPLOYMENT,
   ENDPOINT_SLICE,
@@ -163,10 +163,6 @@ export const listVersionPods = (cache: ObjectCache, target: Target, version: Ver
 
 const getCreationTimestamp = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
 const compareStrings = (a: string, b: string): number => Number(a > b) - Number(a < b);
-
-/** Returns a ReplicaSet's revision number, or 0 if the annotation is missing. */
-export const getReplicaSetRevision = ({ metadata }: KubeObject): number =>
-  Number(metadata.annotations?.['deployment.kubernetes.io/revision'] ?? 0) || 0;
 
 /**
  * Finds the ReplicaSet with the highest revision. The Deployment controller raises the revision on every template

@@ -1,10 +1,10 @@
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
 import { listChangedPaths } from '../../../../base/kube/changed-paths.ts';
-import type { Deployment } from '../../../../base/kube/deployment.ts';
+import { type Deployment, getReplicaSetRevision, hasReadyReplicas } from '../../../../base/kube/deployment.ts';
 import { parseLastReleaseAnnotation } from '../../../../base/kube/last-release.ts';
 import { hashManifestTemplate } from '../../../../base/kube/manifest.ts';
-import type { KubeObject } from '../../../../base/kube/objects.ts';
+import { type KubeObject, type ObjectCache, withSpecFields } from '../../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../../base/kube/owned.ts';
 import {
   areTemplatesSameVersion,
@@ -13,12 +13,13 @@ import {
 } from '../../../../base/kube/pod-template.ts';
 import { withoutConfigVersion, withoutRestartMarkers } from '../../../../base/kube/restarts.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
+import { withWorkloadImages } from '../../../../base/kube/workloads.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
+import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
 import { asRecord, toJson } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
-import { getReplicaSetRevision } from '../canary/version-objects.ts';
 import { formatLabelPairs, listMissingSelectorLabels } from '../find-service.ts';
-import type { Discovery } from '../read/discovery.ts';
+import { type Discovery, readNamespaceObjectsFromCache } from '../read/discovery.ts';
 import { checkReleasedImages } from './image-warnings.ts';
 import { assignImagesToContainers, checkContainersMissingReleasedImage } from './images.ts';
 import { type ManifestVersion, resolveManifestTemplate } from './manifest.ts';
@@ -52,7 +53,7 @@ const reportNoPreviousRevision = (discovery: Discovery, stable: Deployment, repo
 
 /**
  * Finds stable's newest ReplicaSet whose version differs from the current one. ReplicaSets of a promotion that was
- * undone are skipped.
+ * undone are skipped. After several stuck updates, it is the one that still serves.
  */
 export const findPreviousReplicaSet = (stable: KubeObject, replicaSets: readonly KubeObject[]): KubeObject | null => {
   const { abandoned = [] } = parseLastReleaseAnnotation(stable);
@@ -61,7 +62,11 @@ export const findPreviousReplicaSet = (stable: KubeObject, replicaSets: readonly
     .filter((replicaSet) => getControllerUid(replicaSet) === stable.metadata.uid)
     .filter(({ metadata }) => !abandoned.includes(metadata.name))
     .filter((replicaSet) => !areTemplatesSameVersion(readReplicaSetTemplate(replicaSet), template))
-    .sort((a, b) => getReplicaSetRevision(b) - getReplicaSetRevision(a));
+    .sort(
+      (a, b) =>
+        Number(hasReadyReplicas(b)) - Number(hasReadyReplicas(a)) ||
+        getReplicaSetRevision(b) - getReplicaSetRevision(a),
+    );
   return newest ?? null;
 };
 
@@ -208,4 +213,14 @@ export const checkDistinguishingLabelsUnchanged = (
     const message = `Label ${key} has a different value in ${describePodTemplateSource(discovery)}.`;
     reportLabelsChanged(discovery, message, report);
   }
+};
+
+/** Returns stable with the requested version, or null if there is none. Pre-flight has already reported any problem. */
+export const findReleasedStable = (cache: ObjectCache, request: WorkloadRequest): KubeObject | null => {
+  const discovery = readNamespaceObjectsFromCache(cache, request);
+  const { stable } = discovery;
+  const version = stable && resolveReleasedVersion(discovery, stable, () => undefined);
+  if (stable === null || version === null) return null;
+  const { template, images } = version;
+  return template === null ? withWorkloadImages(stable.object, images) : withSpecFields(stable.object, { template });
 };

@@ -15,6 +15,21 @@ export interface AppLayout {
   readonly helmFlags?: readonly string[];
 }
 
+/** These mistakes in the files fail every request to `web`. */
+export const PATH_FAULTS = [
+  'selector',
+  'port-name',
+  'target-port',
+  'service-port',
+  'route-backend',
+  'route-port',
+] as const;
+
+/** Each of these leaves `web` in a state in which no canary can be placed. A stuck version has a tag that crashes. */
+export const FAULTS = [...PATH_FAULTS, 'recreate', 'zero-replicas', 'stuck'] as const;
+
+export type Fault = (typeof FAULTS)[number];
+
 /** The content of the files at one commit. An object whose field is null, false or 0 is not in the files. */
 export interface AppVersion {
   /** The tag of `web`, the worker and the CronJob, which share an image. */
@@ -48,6 +63,7 @@ export interface AppVersion {
   readonly databaseReplicas: number;
   /** The size of a custom resource. */
   readonly topicPartitions: number;
+  readonly fault?: Fault;
 }
 
 export const PLAIN_VERSION: AppVersion = {
@@ -89,9 +105,18 @@ const buildDeployment = (name: string, template: object, spec: object = {}, meta
     metadata,
   );
 
-const buildService = (name: string): object =>
+const WRONG_PORTS: Partial<Record<Fault, object>> = {
+  'port-name': { targetPort: 'htp' },
+  'target-port': { targetPort: 8081 },
+  'service-port': { port: 81 },
+};
+
+const buildService = (name: string, fault?: Fault): object =>
   buildObject('v1', 'Service', name, {
-    spec: { selector: { app: name }, ports: [{ name: 'http', port: 80, targetPort: 8080 }] },
+    spec: {
+      selector: { app: name, ...(fault === 'selector' && { tier: 'http' }) },
+      ports: [{ name: 'http', port: 80, targetPort: 8080, ...(fault && WRONG_PORTS[fault]) }],
+    },
   });
 
 const buildConfigMap = (name: string, data: TextMap, metadata = {}): object =>
@@ -108,12 +133,12 @@ const buildServingContainer = (envFrom: readonly object[]): object => ({
 
 export const buildRouteHost = (name: string, namespace: string): string => `${name}.${namespace}.example`;
 
-export const buildRoute = (name: string, namespace: string, service = name): object =>
+export const buildRoute = (name: string, namespace: string, service = name, port = 80): object =>
   buildObject('gateway.networking.k8s.io/v1', 'HTTPRoute', name, {
     spec: {
       parentRefs: [{ name: 'canary-gateway', namespace: 'default' }],
       hostnames: [buildRouteHost(name, namespace)],
-      rules: [{ backendRefs: [{ name: service, port: 80 }] }],
+      rules: [{ backendRefs: [{ name: service, port }] }],
     },
   });
 
@@ -137,11 +162,20 @@ const buildWebDeployment = (version: AppVersion): object => {
     ...(Object.keys(version.requests).length > 0 && { resources: { requests: version.requests } }),
   };
   const tolerations = version.tolerations.map((key) => ({ key, operator: 'Exists' }));
+  // Server-side apply cannot switch to `Recreate` unless the files own `rollingUpdate`.
+  const strategy =
+    version.fault === 'recreate'
+      ? { type: 'Recreate' }
+      : { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%' } };
   const pod = { serviceAccountName: 'web', ...(tolerations.length > 0 && { tolerations }) };
   return buildDeployment(
     'web',
     buildPodTemplate('web', buildShopImage(version.tag), container, pod),
-    { replicas: version.replicas ?? undefined, revisionHistoryLimit: version.historyLimit ?? undefined },
+    {
+      strategy,
+      replicas: version.fault === 'zero-replicas' ? 0 : (version.replicas ?? undefined),
+      revisionHistoryLimit: version.historyLimit ?? undefined,
+    },
     { labels: { 'part-of': 'shop', ...version.labels } },
   );
 };
@@ -237,7 +271,7 @@ export const buildApplicationObjects = (
   version: AppVersion,
   namespace: string,
 ): readonly object[] => {
-  const { search, mediaGi, databaseReplicas, topicPartitions } = version;
+  const { search, mediaGi, databaseReplicas, topicPartitions, fault } = version;
   const hookAnnotations = { 'helm.sh/hook': 'pre-install,pre-upgrade', 'helm.sh/hook-weight': '-5' };
   const hook = layout.hasHooks ? { annotations: hookAnnotations } : {};
   const buildServer = (name: string, tag: string, envFrom: readonly object[]): readonly object[] => [
@@ -248,11 +282,15 @@ export const buildApplicationObjects = (
     ...buildConfigObjects(version, hook),
     ...buildAccessObjects(version, namespace, hook),
     buildWebDeployment(version),
-    buildService('web'),
+    buildService('web', fault),
     ...buildBackgroundObjects(version, hook),
   ];
   if (layout.services.includes('api')) objects.push(...buildServer('api', version.apiTag, [readSecret('keys')]));
-  if (layout.hasRoutesInFiles) objects.push(...layout.services.map((name) => buildRoute(name, namespace)));
+  if (layout.hasRoutesInFiles)
+    objects.push(
+      buildRoute('web', namespace, fault === 'route-backend' ? 'wbe' : 'web', fault === 'route-port' ? 81 : 80),
+      ...layout.services.slice(1).map((name) => buildRoute(name, namespace)),
+    );
   if (layout.hasHooks) objects.push(buildMigrationHook(version.tag));
   if (search !== null)
     objects.push(

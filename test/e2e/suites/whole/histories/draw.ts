@@ -1,6 +1,6 @@
 // Draws a history from a seed. It draws only steps for which the manual states one right outcome.
 import { createDice, type Dice } from '../../manifests/dice.ts';
-import { type AppLayout, type AppVersion, MAX_DATABASE_REPLICAS, PLAIN_VERSION } from './application.ts';
+import { type AppLayout, type AppVersion, FAULTS, MAX_DATABASE_REPLICAS, PLAIN_VERSION } from './application.ts';
 import { getHandEdit, HAND_EDITS, type HandEditName } from './hand-edits.ts';
 import {
   type History,
@@ -129,7 +129,24 @@ const drawTeamRelease = (dice: Dice, state: DrawState, step: number, tool: TeamT
   return { kind: 'team-deploy', version: state.files };
 };
 
-/** Consecutive seeds take turns among the teams' tools. Every history ends with a rollback. */
+const drawIncident = (
+  dice: Dice,
+  { files }: DrawState,
+  step: number,
+  layout: AppLayout,
+  tool: TeamTool,
+): HistoryStep => {
+  const fault = dice.pick(FAULTS.filter((name) => layout.hasRoutesInFiles || !name.startsWith('route-')));
+  // A canary stops a version that crashes, so only the team's own tool gets stuck.
+  const by = fault === 'stuck' || dice.chance(0.5) ? 'team' : 'action';
+  const tag = fault === 'stuck' ? `v${step}-crash` : `v${step}`;
+  const version = { ...drawChanges(dice, files, step, dice.between(0, 2)), tag, fault };
+  // No object shows that a port number is wrong, once the working one is gone. See the limits in ../README.md.
+  const isUnseen = fault === 'target-port' && by === 'team' && !isHelmTool(tool);
+  return { kind: 'incident', version, by, wayOut: !isUnseen && dice.chance(0.7) ? 'rollback' : 'fix' };
+};
+
+/** Consecutive seeds take turns among the teams' tools. Every history ends with a rollback and an incident. */
 export const drawHistory = (seed: number): History => {
   const dice = createDice('history', seed);
   const tool = TEAM_TOOLS[seed % TEAM_TOOLS.length] ?? 'kubectl';
@@ -161,5 +178,6 @@ export const drawHistory = (seed: number): History => {
   addEdits();
   addRollback();
   if (dice.chance(0.15)) addRollback();
+  addStep((step) => drawIncident(dice, state, step, layout, tool));
   return { name: String(seed), tool, layout, installed, steps };
 };

@@ -41,7 +41,16 @@ export interface Rollback {
   readonly kill?: { readonly at: KillPoint; readonly sweep: boolean; readonly again: 're-run' | 'new-run' };
 }
 
+/** A version with a fault goes live. The team tries a fast rollback, or releases the corrected files at once. */
+export interface Incident {
+  readonly kind: 'incident';
+  readonly version: AppVersion;
+  readonly by: 'action' | 'team';
+  readonly wayOut: 'rollback' | 'fix';
+}
+
 export type HistoryStep =
+  | Incident
   | FilesRelease
   | ImageRelease
   | Rollback

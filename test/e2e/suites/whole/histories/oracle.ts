@@ -67,6 +67,12 @@ const addKeptObjects = (
   };
 };
 
+/** A key of a ConfigMap or Secret keeps its later value. So does any other setting that existed all along, but no image. */
+const isKeptEdit = (path: string, before?: string, after?: string, present?: string): boolean => {
+  if (present === undefined || present === after || path === LAST_APPLIED_PATH || path.endsWith('.image')) return false;
+  return path.startsWith('data.') || (before !== undefined && after !== undefined);
+};
+
 const revertChangedFields = (name: string, release: UndoneRelease, present: ObjectFields): ObjectFields => {
   const before = release.before.get(name) ?? NO_FIELDS;
   const fields = new Map(present);
@@ -74,6 +80,7 @@ const revertChangedFields = (name: string, release: UndoneRelease, present: Obje
     if (IDENTITY_PATHS.includes(path) || path === getSizePath(name)) continue;
     if (release.scope === 'pod-template' && !path.startsWith('spec.template.')) continue;
     const value = before.get(path);
+    if (isKeptEdit(path, value, release.after.get(name)?.get(path), present.get(path))) continue;
     if (value === undefined) fields.delete(path);
     else fields.set(path, value);
   }

@@ -3,13 +3,14 @@ import { type ActionInputs, type ActionRun, formatLogTail } from '../../../harne
 import { getStateConfigMapPath } from '../../../harness/command.ts';
 import { getValueAtPath } from '../../../harness/json.ts';
 import { createGatewayHttpSender, waitUntilAppResponds } from '../../../harness/traffic.ts';
-import { type AppVersion, buildRouteHost, buildShopImage, PRUNE_SELECTOR } from './application.ts';
+import { type AppVersion, buildRouteHost, buildShopImage, PATH_FAULTS, PRUNE_SELECTOR } from './application.ts';
 import { getHandEdit, type HandEditName } from './hand-edits.ts';
 import {
   type FilesRelease,
   type History,
   type HistoryStep,
   type ImageRelease,
+  type Incident,
   isHelmTool,
   type KillPoint,
   type Rollback,
@@ -145,6 +146,7 @@ const playRelease = async (playback: Playback, step: FilesRelease | ImageRelease
     if (playback.problems.length > 0) return;
     playback.snapshot = await team.settle();
     checkReleaseIsLive(playback, step);
+    await waitForRoutes(playback);
     const usedHelm = step.kind === 'release' && isHelmTool(history.tool);
     const deployment = job.inputs['deployment'] ?? '';
     playback.lastRelease = {
@@ -192,11 +194,11 @@ const playRelease = async (playback: Playback, step: FilesRelease | ImageRelease
   return checkPromotion(await team.run({ ...job, attempt: 2 }), 'unchanged');
 };
 
-/** Waits until every route that has its Service answers through the gateway. */
+/** Waits until the route of `web`, and every other one that has its Service, answers through the gateway. */
 const waitForRoutes = async ({ team, snapshot }: Playback): Promise<void> => {
   for (const name of ['web', 'api', 'search']) {
     const rules = readSnapshotField(snapshot, `HTTPRoute/${name}`, 'spec.rules');
-    if (snapshot.has(`Service/${getValueAtPath(rules, 0, 'backendRefs', 0, 'name')}`))
+    if (name === 'web' || snapshot.has(`Service/${getValueAtPath(rules, 0, 'backendRefs', 0, 'name')}`))
       await waitUntilAppResponds(createGatewayHttpSender(buildRouteHost(name, team.app.namespace)));
   }
 };
@@ -270,6 +272,67 @@ const playHandEdit = async (playback: Playback, name: HandEditName, value: strin
   playback.events.push('hand edit');
 };
 
+/** The action must reject a broken path. `allow` then releases it, as version 1.1.0 did. */
+const releaseFault = async (playback: Playback, version: AppVersion, breaksPath: boolean): Promise<void> => {
+  const { team, history, snapshot: before } = playback;
+  const inputs = buildReleaseInputs(playback, { kind: 'release', version, ending: { kind: 'promoted' } });
+  if (breaksPath) {
+    checkStatus(playback, await team.run(createJob(playback, inputs)), 'rejected');
+    playback.problems.push(...listClusterDifferences(await team.settle(), before));
+    // With new pods, the canary would get the wrong port too, and stop the release.
+    const healthy = { ...withoutFault(version), commit: `${version.commit}-pods` };
+    await playRelease(playback, { kind: 'release', version: healthy, ending: { kind: 'promoted' } });
+  }
+  if (playback.problems.length > 0) return;
+  checkStatus(playback, await team.run(createJob(playback, { ...inputs, allow: 'traffic-path-broken' })), 'promoted');
+  const snapshots = { before: playback.snapshot, after: await team.settle() };
+  const deployment = inputs['deployment'] ?? '';
+  playback.lastRelease = {
+    ...snapshots,
+    scope: 'everything',
+    usedHelm: isHelmTool(history.tool),
+    usedFiles: true,
+    deployment,
+  };
+  playback.snapshot = snapshots.after;
+};
+
+/** After the team's own kubectl, only the earlier pod template is known. Returns true if the app serves again. */
+const rollBackTeamFault = async (playback: Playback, version: AppVersion, breaksPath: boolean): Promise<boolean> => {
+  const { team, history, problems } = playback;
+  const usesHelm = isHelmTool(history.tool);
+  const chart = usesHelm && { ...buildHelmInput(playback), deployment: history.layout.services.join(', ') };
+  const run = await team.run(createJob(playback, { command: 'rollback', ...FAST, ...chart }));
+  checkStatus(playback, run, usesHelm || !breaksPath ? 'promoted' : 'halted');
+  playback.snapshot = await takeClusterSnapshot(team.app.context.kube, team.app.namespace);
+  if (readSnapshotField(playback.snapshot, 'Deployment/web', IMAGE_PATH) === buildShopImage(version.tag))
+    problems.push('the rollback left the image of the incident');
+  if (run.outputs['status'] === 'promoted' && !run.summary.includes('web is scaled to 0'))
+    await waitForRoutes(playback);
+  playback.events.push('rollback');
+  return usesHelm;
+};
+
+const withoutFault = ({ fault: _fault, ...version }: AppVersion): AppVersion => version;
+
+/** Holds the action to two promises: a fast rollback is never refused, and after a green run the route answers. */
+const playIncident = async (playback: Playback, { version, by, wayOut }: Incident): Promise<void> => {
+  const { team, problems, events } = playback;
+  const breaksPath = PATH_FAULTS.some((fault) => fault === version.fault);
+  if (by === 'action') await releaseFault(playback, version, breaksPath);
+  else await team.deploy(version, { forceConflicts: needsForce(playback) });
+  if (by === 'team' && version.fault !== 'stuck') await team.settle();
+  playback.files = withoutFault(version);
+  events.push(`${version.fault} by ${by}`);
+  if (problems.length > 0) return;
+
+  if (wayOut === 'rollback' && by === 'action') return playRollback(playback, { kind: 'rollback' });
+  if (wayOut === 'rollback' && (await rollBackTeamFault(playback, version, breaksPath))) return;
+  const fix = { ...playback.files, tag: 'fix', commit: 'fix' };
+  if (problems.length === 0)
+    await playRelease(playback, { kind: 'release', version: fix, ending: { kind: 'promoted' } });
+};
+
 const playStep = (playback: Playback, step: HistoryStep, stepNumber: number): Promise<void> => {
   switch (step.kind) {
     case 'release':
@@ -277,6 +340,8 @@ const playStep = (playback: Playback, step: HistoryStep, stepNumber: number): Pr
       return playRelease(playback, step);
     case 'rollback':
       return playRollback(playback, step);
+    case 'incident':
+      return playIncident(playback, step);
     case 'team-deploy':
       return playTeamDeploy(playback, step.version);
     case 'set-image':

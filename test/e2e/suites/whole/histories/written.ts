@@ -1,5 +1,5 @@
 // Lists histories that once went wrong, and that a seed draws rarely or never.
-import { type AppLayout, type AppVersion, PLAIN_VERSION } from './application.ts';
+import { type AppLayout, type AppVersion, FAULTS, PLAIN_VERSION } from './application.ts';
 import type { FilesRelease, History, HistoryStep, ReleaseEnding, TeamTool } from './history.ts';
 
 interface WrittenHistory {
@@ -92,6 +92,21 @@ const DEFINITIONS: readonly WrittenHistory[] = [
       { kind: 'rollback', kill: { at: INSIDE_HELM, sweep: true, again: 'new-run' } },
     ],
   },
+  ...FAULTS.map(
+    (fault): WrittenHistory => ({
+      name: `incident-${fault}`,
+      tools: fault === 'target-port' ? HELM : APPLY_AND_HELM,
+      layout: { hasRoutesInFiles: true },
+      steps: [
+        {
+          kind: 'incident',
+          version: buildVersion(1, { fault, ...(fault === 'stuck' && { tag: 'v1-crash' }) }),
+          by: 'team',
+          wayOut: 'rollback',
+        },
+      ],
+    }),
+  ),
   {
     name: 'killed-after-rollback',
     tools: APPLY_AND_HELM,

@@ -1,0 +1,61 @@
+// Tells the errors that only rule out a canary from those that rule out the release.
+import { getNextStepForReason } from '../../base/findings/advice-by-reason.ts';
+import type { RuleId } from '../../base/findings/catalog/index.ts';
+import { type Finding, hasErrors } from '../../base/findings/finding.ts';
+import { toSentence } from '../../base/findings/sentence.ts';
+import type { ReasonCode } from '../../base/model/reason.ts';
+import type { Spec } from '../../base/model/spec.ts';
+
+const OBSTACLE_CODES: readonly ReasonCode[] = [
+  ...(['service-not-found', 'ambiguous-service', 'route-not-found', 'ambiguous-route'] as const),
+  ...(['route-unsupported', 'route-not-accepted', 'stable-not-healthy', 'canary-not-ready', 'autoscaler'] as const),
+  ...(['policy-mismatch', 'unsafe-strategy', 'unsafe-labels', 'object-exists'] as const),
+];
+
+/** These rules differ from the others with their reason code. */
+const IS_OBSTACLE_BY_RULE: Readonly<Partial<Record<RuleId, boolean>>> = {
+  'service-port-lost': true,
+  'target-port-shared': true,
+  'deployments-share-service': true,
+  'prerequisite-after-canary': true,
+  'monitor-label-selects-stable': true,
+  'route-owned-by-controller': true,
+  'pair-rollback-template': true,
+  'traffic-path-broken': false,
+  'stable-terminating': false,
+  'pvc-missing': false,
+  'route-used-by-other-rollout': false,
+};
+
+/** A release without a canary needs no metrics, and a service that is down often has none. */
+const METRIC_CODES: readonly ReasonCode[] = ['metrics-unreachable', 'metric-not-found', 'metric-invalid'];
+
+const isCanaryObstacle = ({ severity, rule, code }: Finding): boolean =>
+  severity === 'error' && (IS_OBSTACLE_BY_RULE[rule] ?? OBSTACLE_CODES.includes(code));
+
+/** True if no error would stop a release with `skip-analysis`. */
+export const canSkipErrors = (findings: readonly Finding[]): boolean =>
+  !hasErrors(findings.filter((finding) => !isCanaryObstacle(finding) && !METRIC_CODES.includes(finding.code)));
+
+/** Returns the first error that rules out a canary, unless another one rules out the release. */
+export const findCanaryObstacle = (findings: readonly Finding[]): Finding | null =>
+  (canSkipErrors(findings) && findings.find(isCanaryObstacle)) || null;
+
+/** Without a canary, a rollback could not pause for the approval or the later job that the user has asked for. */
+export const mayGoWithoutCanary = ({ command, skipsAnalysis, steps, policy }: Spec): boolean => {
+  if (policy.until !== null && policy.until.kind !== 'verdict') return false;
+  if (skipsAnalysis) return true;
+  return command === 'rollback' && policy.analysis !== 'required' && !steps.some(({ needsApproval }) => needsApproval);
+};
+
+/** Adds the way out to the first error. It precedes a snippet, which must end the advice. */
+export const withSkipAnalysisAdvice = (findings: readonly Finding[], { command, policy }: Spec): readonly Finding[] => {
+  const error = findings.find(({ severity }) => severity === 'error');
+  if (error === undefined || error.advice?.includes('skip-analysis')) return findings;
+  const inputs =
+    policy.until?.kind === 'promotion' ? '`until: verdict` and `skip-analysis: true`' : '`skip-analysis: true`';
+  const wayOut = `To ${command === 'rollback' ? 'roll back' : 'release'} without a canary, set ${inputs}.`;
+  const own = error.advice ?? getNextStepForReason(error.code) ?? '';
+  const advice = own === '' || own.includes('\n') ? `${wayOut} ${own}`.trim() : `${toSentence(own)} ${wayOut}`;
+  return findings.map((finding) => (finding === error ? { ...finding, advice } : finding));
+};

@@ -1,0 +1,124 @@
+// A green release leaves a path from the route to the pods.
+import { describe, expect, test } from 'vitest';
+import {
+  BROKEN_PATHS,
+  buildDeploymentManifest,
+  buildManifest,
+  buildRoutedService,
+  buildRouteManifest,
+  buildServiceManifest,
+} from '../../sandbox/manifests.ts';
+import { expectFinding } from '../harness/findings.ts';
+import { expectEndedAs } from '../harness/rollout-control.ts';
+import { expectTeamCleanedUp, expectUsersServed, inTeam, TEAM_TOOLS } from '../harness/team.ts';
+
+const installed = buildRoutedService('web', '1');
+const inputs = { deployment: 'web' };
+const [OLD, NEW] = [buildDeploymentManifest('web', '1'), buildDeploymentManifest('web', '2')];
+
+describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
+  const options = { tool, installed, inputs };
+
+  test.each(Object.entries(BROKEN_PATHS))('a wrong %s is rejected, with or without a canary', (_, path) =>
+    inTeam(options, async (team) => {
+      for (const [deployment, more] of [
+        [NEW, {}],
+        [OLD, {}],
+        [NEW, { until: 'verdict' }],
+        [NEW, { 'skip-analysis': 'true' }],
+      ] as const) {
+        const release = await team.deploy([deployment, ...path], more);
+
+        expectEndedAs(release, 'rejected');
+        expectFinding(release, 'traffic-path-broken', 'error');
+      }
+    }),
+  );
+
+  test('a target port that the pods do not declare is rejected, unless it is allowed', () =>
+    inTeam(options, async (team) => {
+      const service = buildServiceManifest('web', { ports: [{ name: 'http', port: 80, targetPort: 8081 }] });
+      const objects = [OLD, service, buildRouteManifest('web')];
+
+      expectFinding(await team.deploy(objects), 'traffic-path-broken', 'error');
+      expectEndedAs(await team.deploy(objects, { command: 'plan', allow: 'Service/web' }), 'planned');
+    }));
+
+  test('a rule for a Service that a later step creates gets only a warning', () =>
+    inTeam(options, async (team) => {
+      const route = buildRouteManifest('web');
+      const rule = {
+        matches: [{ path: { type: 'PathPrefix', value: '/blog' } }],
+        backendRefs: [{ name: 'blog', port: 80 }],
+      };
+      (route.spec as { rules: object[] }).rules.push(rule);
+
+      expectFinding(
+        await team.deploy([NEW, buildServiceManifest('web'), route], { command: 'plan' }),
+        'traffic-path-broken',
+        'warning',
+      );
+    }));
+
+  test('scaling to 0 is released, and reported as that', () =>
+    inTeam({ ...options, hasOutage: true }, async (team) => {
+      const release = await team.deploy(buildRoutedService('web', '2', { spec: { replicas: 0 } }));
+
+      expectEndedAs(release, 'promoted');
+      expect(release.summary.split('\n')[0]).toContain('web is scaled to 0');
+      expect(release.everything).not.toContain('serves all traffic');
+    }));
+
+  test('a release may bring the volume claim that it mounts', () =>
+    inTeam(options, async (team) => {
+      const spec = { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } };
+      const volumes = '"volumes":[{"name":"uploads","persistentVolumeClaim":{"claimName":"uploads"}}]';
+      const app = JSON.parse(JSON.stringify(buildRoutedService('web', '2')).replace('"containers"', `${volumes},$&`));
+
+      expectEndedAs(
+        await team.deploy([...app, buildManifest('v1', 'PersistentVolumeClaim', 'uploads', { spec })]),
+        'promoted',
+      );
+    }));
+
+  test('a route is restored if its new backend is deleted during the canary', () =>
+    inTeam(
+      { ...options, others: [buildServiceManifest('front', { selector: { app: 'web' } })], hasOutage: true },
+      async (team) => {
+        const running = team.deploy([NEW, buildServiceManifest('web'), buildRouteManifest('web', 'front')], {
+          service: 'web',
+        });
+        await team.until('the canary', () => team.cluster.get('apps/v1', 'Deployment', 'shop', 'web-canary') !== null);
+        team.cluster.delete('v1', 'Service', 'shop', 'front');
+        const release = await running;
+
+        expectEndedAs(release, 'halted');
+        expect(release.outputs['reason']).toContain('restored HTTPRoute web');
+        await expectUsersServed(team);
+        expect(team.readTags('web')).toEqual(['2']);
+        expectTeamCleanedUp(team);
+      },
+    ));
+});
+
+test('removing the route is released, and reported as that', () =>
+  inTeam({ tool: 'helm', installed, inputs, hasOutage: true }, async (team) => {
+    const release = await team.deploy([OLD, buildServiceManifest('web')]);
+
+    expectEndedAs(release, 'promoted');
+    expect(release.summary.split('\n')[0]).toContain('web has no route any more');
+  }));
+
+test('a chart that drops the Service of a route outside it is rejected', () =>
+  inTeam({ tool: 'helm', installed: installed.slice(0, 2), others: installed.slice(2), inputs }, async (team) => {
+    expectFinding(
+      await team.deploy([NEW, buildServiceManifest('front', { selector: { app: 'web' } })]),
+      'traffic-path-broken',
+      'error',
+    );
+  }));
+
+test('a first release whose Service selects none of its pods is rejected', () =>
+  inTeam({ tool: 'apply', installed: buildRoutedService('blog', '1'), inputs }, async (team) => {
+    expectFinding(await team.deploy([NEW, ...BROKEN_PATHS.selector]), 'stable-unreachable', 'error');
+  }));

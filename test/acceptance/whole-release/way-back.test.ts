@@ -1,0 +1,208 @@
+// A rollback or a hotfix goes through even if no canary can be placed.
+import { describe, expect, test } from 'vitest';
+import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import {
+  BROKEN_PATHS,
+  buildConfigMapManifest,
+  buildDeploymentManifest,
+  buildManifest,
+  buildRoutedService,
+} from '../../sandbox/manifests.ts';
+import { expectFinding } from '../harness/findings.ts';
+import { buildNumberedRun, waitMs } from '../harness/lifecycle.ts';
+import { expectEndedAs } from '../harness/rollout-control.ts';
+import { editObject, expectTeamCleanedUp, expectUsersServed, inTeam, TEAM_TOOLS, type Team } from '../harness/team.ts';
+
+const installed = buildRoutedService('web', '1');
+const inputs = { deployment: 'web' };
+const FAST = { 'skip-analysis': 'true' };
+const RECREATE = { spec: { strategy: { type: 'Recreate' } } };
+
+const buildRollbackInputs = ({ helm }: Team) => ({ command: 'rollback', ...(helm && { helm: 'upgrade shop' }) });
+
+const setImageByHand = async (team: Team, tag: string): Promise<void> => {
+  const text = JSON.stringify(team.object('Deployment', 'web').spec).replace(/web:[\w-]+/, `web:${tag}`);
+  editObject(team, team.object('Deployment', 'web'), (web) => Object.assign(web, { spec: JSON.parse(text) }));
+  await waitMs(20_000);
+};
+
+describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
+  const options = { tool, installed, inputs, hasOutage: true } as const;
+
+  test.each([
+    ...Object.entries(BROKEN_PATHS).map(
+      ([name, path]) => [`a wrong ${name}`, [buildDeploymentManifest('web', '1'), ...path]] as const,
+    ),
+    ['new pods and a wrong selector', [buildDeploymentManifest('web', '2'), ...BROKEN_PATHS.selector]],
+    ['0 replicas', buildRoutedService('web', '2', { spec: { replicas: 0 } })],
+    ['`Recreate`', buildRoutedService('web', '2', RECREATE)],
+  ] as const)('a release with %s is rolled back', (_, objects) =>
+    inTeam(options, async (team) => {
+      expectEndedAs(await team.deploy(objects, { ...FAST, allow: 'traffic-path-broken' }), 'promoted');
+
+      expectEndedAs(await team.release({ ...buildRollbackInputs(team), ...FAST }), 'promoted');
+
+      expect(team.readTags('web')).toEqual(['1']);
+      await expectUsersServed(team);
+      expectTeamCleanedUp(team);
+    }),
+  );
+
+  test.each(Object.entries(BROKEN_PATHS))(
+    'the fix of a wrong %s is told to skip the analysis, and then released',
+    (name, path) =>
+      inTeam(options, async (team) => {
+        await team.deploy([buildDeploymentManifest('web', '1'), ...path], { allow: 'traffic-path-broken' });
+        const fix = buildRoutedService('web', '3');
+
+        const rejected = await team.deploy(fix);
+        expect([rejected.code, rejected.summary], name).toEqual([1, expect.stringContaining('skip-analysis')]);
+        const release = await team.deploy(fix, FAST);
+
+        expect(release.result).toMatchObject({ status: 'promoted', notAnalysedCause: 'no-canary' });
+        expect(team.readTags('web')).toEqual(['3']);
+        await expectUsersServed(team);
+      }),
+  );
+
+  test('a rollback to a broken selector is not refused, but restores the Service and fails', () =>
+    inTeam(options, async (team) => {
+      await team.deploy([buildDeploymentManifest('web', '1'), ...BROKEN_PATHS.selector], { allow: 'Service/web' });
+      expectEndedAs(await team.release(buildRollbackInputs(team)), 'promoted');
+
+      expectEndedAs(await team.release({ ...buildRollbackInputs(team), ...FAST }), 'halted');
+
+      await expectUsersServed(team);
+    }));
+
+  test.each(['42', ''])(
+    'a rollback that is killed, swept and re-run ends on the old version, with the run number "%s"',
+    (number) =>
+      inTeam({ tool, installed, inputs }, async (team) => {
+        const buildEnv = (attempt: string) => ({
+          GITHUB_RUN_ID: '9',
+          GITHUB_RUN_NUMBER: number,
+          GITHUB_RUN_ATTEMPT: attempt,
+        });
+        await team.deploy(buildRoutedService('web', '2'), FAST);
+        const die = new AbortController();
+        const killed = team.release(buildRollbackInputs(team), { env: buildEnv('1'), die: die.signal });
+        while (team.readTags('web')[0] !== '1') await waitMs(100);
+        die.abort();
+        await killed;
+        await waitMs(40_000);
+        await team.release({ command: 'sweep', weights: '', interval: '' });
+
+        const rerun = await team.release(buildRollbackInputs(team), { env: buildEnv('2') });
+
+        expect([rerun.code, ...team.readTags('web')], rerun.outputs['reason']).toEqual([0, '1']);
+      }),
+  );
+
+  test('changed config reaches the pods without a canary', () => {
+    const build = (mode: string) => [
+      buildConfigMapManifest('settings', { MODE: mode }),
+      ...buildRoutedService('web', '1', {
+        ...RECREATE,
+        container: { envFrom: [{ configMapRef: { name: 'settings' } }] },
+      }),
+    ];
+    return inTeam({ ...options, installed: build('old') }, async (team) => {
+      expectEndedAs(await team.deploy(build('new'), FAST), 'promoted');
+      expect(team.readModes('web')).toEqual(['new']);
+
+      expectEndedAs(await team.release(buildRollbackInputs(team)), 'promoted');
+      expect(team.readModes('web')).toEqual(['old']);
+    });
+  });
+
+  test("a rollback keeps another team's route rule and a rotated key", () => {
+    const addRule = (route: KubeObject, value: string, name: string): void => {
+      const rule = { matches: [{ path: { type: 'PathPrefix', value } }], backendRefs: [{ name, port: 80 }] };
+      (route.spec as { rules: object[] }).rules.push(rule);
+    };
+    const buildSecret = (key: string) =>
+      buildManifest('v1', 'Secret', 'keys', { data: { MAIL: btoa(`made-up-${key}`) } });
+    const others = buildRoutedService('blog', '1');
+    return inTeam({ tool, inputs, others, installed: [...installed, buildSecret('first')] }, async (team) => {
+      const readSecret = () => team.cluster.get('v1', 'Secret', 'shop', 'keys') as KubeObject;
+      const objects = [...buildRoutedService('web', '2'), buildSecret('second')];
+      addRule(objects[2] as KubeObject, '/v2', 'web');
+      expectEndedAs(await team.deploy(objects), 'promoted');
+      editObject(team, team.object('HTTPRoute', 'web'), (route) => addRule(route, '/blog', 'blog'));
+      editObject(team, readSecret(), (secret) => Object.assign(secret, { data: buildSecret('rotated')['data'] }));
+
+      const rollback = await team.release({ ...buildRollbackInputs(team), ...FAST });
+
+      expectEndedAs(rollback, 'promoted');
+      expectFinding(rollback, 'rollback-later-edit', 'warning', 'data.MAIL');
+      expect(JSON.stringify(team.object('HTTPRoute', 'web').spec).match(/\/(?:v2|blog)/g)).toEqual(['/blog']);
+      expect(readSecret()['data']).toEqual(buildSecret('rotated')['data']);
+    });
+  });
+});
+
+describe('with `image`', () => {
+  const options = { tool: 'apply', installed, inputs } as const;
+
+  test('a rollback after two stuck updates returns to the version that serves, and its re-run changes nothing', () =>
+    inTeam(options, async (team) => {
+      await setImageByHand(team, '2-crash');
+      await setImageByHand(team, '3-crash');
+
+      expectEndedAs(await team.release({ command: 'rollback' }, buildNumberedRun(7)), 'promoted');
+      expectEndedAs(await team.release({ command: 'rollback' }, buildNumberedRun(7, { attempt: 2 })), 'unchanged');
+
+      expect(team.readTags('web')).toEqual(['1']);
+    }));
+
+  test('the rollback of a hotfix skips the stuck update before it', () =>
+    inTeam(options, async (team) => {
+      await setImageByHand(team, '2-crash');
+      expectEndedAs(await team.release({ image: 'registry.example/web:3', ...FAST }), 'promoted');
+
+      expectEndedAs(await team.release({ command: 'rollback' }), 'promoted');
+
+      expect(team.readTags('web')).toEqual(['1']);
+    }));
+
+  test('`followers` get a hotfix and its rollback without a canary', () => {
+    const worker = buildDeploymentManifest('worker', '1', { container: { image: 'registry.example/web:1' } });
+    return inTeam(
+      { ...options, installed: [...buildRoutedService('web', '1', RECREATE), worker], hasOutage: true },
+      async (team) => {
+        expectEndedAs(
+          await team.release({ image: 'registry.example/web:2', followers: 'deployment/worker', ...FAST }),
+          'promoted',
+        );
+        expect(team.readTags('web', 'worker')).toEqual(['2', '2']);
+
+        expectEndedAs(await team.release({ command: 'rollback', ...FAST }), 'promoted');
+        expect(team.readTags('web', 'worker')).toEqual(['1', '1']);
+      },
+    );
+  });
+
+  test('a gate passes the revert of a stuck update, and another version only with `skip-analysis`', () =>
+    inTeam({ ...options, inputs: { ...inputs, until: 'verdict', 'require-analysis': 'true' } }, async (team) => {
+      await setImageByHand(team, '2-crash');
+
+      expectEndedAs(await team.release({ image: 'registry.example/web:1' }), 'passed');
+      expectEndedAs(await team.release({ image: 'registry.example/web:3' }), 'rejected');
+      expectEndedAs(await team.release({ image: 'registry.example/web:3', ...FAST }), 'passed');
+
+      expect(team.readTags('web')).toEqual(['2-crash']);
+    }));
+
+  test('a rollback that cannot end an outage restores the pods and fails, also when it is re-run', () =>
+    inTeam({ ...options, hasOutage: true }, async (team) => {
+      await setImageByHand(team, '2');
+      team.cluster.apply(BROKEN_PATHS.selector);
+      const rollback = { command: 'rollback', ...FAST };
+
+      expectEndedAs(await team.release(rollback, buildNumberedRun(7)), 'halted');
+      expectFinding(await team.release(rollback, buildNumberedRun(7, { attempt: 2 })), 'stable-unreachable', 'error');
+
+      expect(team.readTags('web')).toEqual(['1']);
+    }));
+});
