@@ -75,3 +75,12 @@ describe(PAGE, () => {
     expect(fields).toEqual([CHANGED_FIELDS]);
   });
 });
+
+test('a documented workflow that commits a release does not start itself again', () => {
+  const commits = listRepositoryFiles('docs/guides/*.md', 'examples/**/*.yml').flatMap(
+    (file) => readRepositoryFile(file).match(/git commit .*/g) ?? [],
+  );
+
+  expect(commits).not.toEqual([]);
+  expect(commits.filter((command) => !command.includes('[skip ci]'))).toEqual([]);
+});

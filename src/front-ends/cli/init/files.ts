@@ -192,6 +192,7 @@ ${listExtraWorkflowPermissions(values, loginSteps.length > 0).join('')}`;
 /** The step fails until it is replaced, because a green workflow would look like a deployed version. */
 const OWN_DEPLOY_STEP = `      # Stable has not changed yet. Replace this script with your commit of the new version, or your deploy command.
       # A push needs \`contents: write\` and \`persist-credentials: true\` above. See docs/guides/gitops.md.
+      # Put [skip ci] in the commit message, or a push with another token than the job's starts this workflow again.
       - name: deploy
         if: contains(fromJSON('["passed", "unchanged"]'), steps.canary.outputs.status)
         run: |

@@ -33,6 +33,7 @@ jobs:
           kubeconfig: ${{ secrets.KUBECONFIG }}
       # Stable has not changed yet. Replace this script with your commit of the new version, or your deploy command.
       # A push needs `contents: write` and `persist-credentials: true` above. See docs/guides/gitops.md.
+      # Put [skip ci] in the commit message, or a push with another token than the job's starts this workflow again.
       - name: deploy
         if: contains(fromJSON('["passed", "unchanged"]'), steps.canary.outputs.status)
         run: |
