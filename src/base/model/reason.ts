@@ -27,7 +27,7 @@ export const REASONS = {
   cancelled: 'The workflow run was cancelled.',
   'aborted-by-user': 'A user aborted the rollout.',
   timeout: 'The rollout exceeded `timeout`.',
-  'already-failed': 'A retried hook did not test a version again that has just failed or was aborted.',
+  'already-failed': 'A retried hook did not test a version again that failed or was aborted.',
   'lock-held': 'Another rollout of this Deployment is in progress.',
   'lock-lost': 'Another run took over the lock. This run makes no further changes.',
   'invalid-config': 'An input or the config file is invalid.',

@@ -231,7 +231,7 @@ describe('a hook that is repeated after its canary failed', () => {
   );
 
   test(
-    'is refused after an abort too, but only for an hour and not in a CI job',
+    'is refused after an abort too, even hours later, but not in a CI job',
     inShop({ rps: 1, prometheus: { scrapeIntervalMs: 3_000 } }, async (shop) => {
       const inputs = { until: 'verdict' };
       const run = startShopRelease(shop, { ...inputs, interval: '1m' }, IN_POD);
@@ -240,9 +240,9 @@ describe('a hook that is repeated after its canary failed', () => {
       await run.ended;
 
       expectStatus(await shop.release(inputs, IN_POD), 'rejected', 'already-failed', 1);
+      await waitMs(2 * 3_600_000);
+      expectStatus(await shop.release(inputs, IN_POD), 'rejected', 'already-failed', 1);
       expectStatus(await shop.release(inputs, { env: { ...IN_POD.env, CI: 'true' } }), 'passed', 'canary-passed', 0);
-      await waitMs(3_600_000);
-      expectStatus(await shop.release(inputs, IN_POD), 'passed', 'canary-passed', 0);
     }),
   );
 });
