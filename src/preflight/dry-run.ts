@@ -92,7 +92,7 @@ export const buildPlannedWrites = ({
   const requests = [
     ...claims,
     ...selectDryRunnableRequests(writes, cache, target),
-    ...buildWatchdogDryRun({ router, watchdog, guard }, plan, cache),
+    ...buildWatchdogDryRun({ router, watchdog, workload, guard }, plan, cache),
   ];
   return { requests, findings };
 };

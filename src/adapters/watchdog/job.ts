@@ -5,11 +5,13 @@ import { toGoEscapedJson } from '../../base/kube/json-patch.ts';
 import { CONFIG_MAP, getApiGroup, JOB, type KubeObject, type WriteRequest } from '../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
 import { buildStateObjectName } from '../../base/kube/state-name.ts';
+import { getWorkloadPodSpec } from '../../base/kube/workloads.ts';
 import { getStateOwner } from '../../base/model/group.ts';
 import type { Plan } from '../../base/model/plan.ts';
 import type { WatchdogSpec } from '../../base/model/spec.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { WatchdogOrders } from '../../base/ports/watchdog.ts';
+import type { UnknownRecord } from '../../base/util/shape.ts';
 import type { Json, Ms } from '../../base/util/units.ts';
 import { READINESS_PROBE_SCRIPT, WATCHDOG_SCRIPT } from './script.ts';
 
@@ -136,7 +138,22 @@ const buildWatchdogContainer = (orders: WatchdogOrders, stateUid: string, { imag
   volumeMounts: [{ name: 'home', mountPath: HOME_DIR }],
 });
 
-const buildWatchdogPodSpec = (orders: WatchdogOrders, stateUid: string, spec: WatchdogSpec): Json => ({
+/**
+ * Lets the watchdog start wherever stable can. Its image needs Linux, so a Windows app's node selector is replaced as a
+ * whole, because any of its labels may name a Windows node pool.
+ */
+const inheritPodSettings = (stable: KubeObject | null): UnknownRecord => {
+  const { tolerations, nodeSelector, imagePullSecrets, os, runtimeClassName, affinity } = getWorkloadPodSpec(stable);
+  const mayRunOnWindows = /windows/i.test(JSON.stringify([os, nodeSelector, tolerations, runtimeClassName, affinity]));
+  return {
+    tolerations,
+    nodeSelector: mayRunOnWindows ? { 'kubernetes.io/os': 'linux' } : nodeSelector,
+    imagePullSecrets,
+  };
+};
+
+const buildWatchdogPodSpec = (orders: WatchdogOrders, stateUid: string, spec: WatchdogSpec): UnknownRecord => ({
+  ...inheritPodSettings(orders.stable),
   serviceAccountName: spec.serviceAccount,
   automountServiceAccountToken: true,
   enableServiceLinks: false,

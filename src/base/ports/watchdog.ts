@@ -13,6 +13,8 @@ import type { Target } from '../model/target.ts';
 export interface WatchdogOrders {
   readonly plan: Plan;
   readonly guard: FencingGuard;
+  /** Stable as it is in the cluster. The watchdog runs on its nodes, with its image pull secrets. */
+  readonly stable: KubeObject | null;
   /**
    * The JSON Patches that return all traffic to stable. These are the router's, plus `fallbackSelectorPatch` if the
    * rollout uses `match`. Each applies only while its object still has the ownership marker with the rollout's id.

@@ -28,7 +28,7 @@ export const listWatchdogRefs = ({ watchdog }: ReconcileContext, { target }: Pla
  * objects from `listWatchdogRefs`.
  */
 export const buildWatchdogStartRequests = (
-  { watchdog, router, guard }: ReconcileContext,
+  { watchdog, workload, router, guard }: ReconcileContext,
   plan: Plan,
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
@@ -38,7 +38,8 @@ export const buildWatchdogStartRequests = (
   // and removed later. To return those requests to stable, the watchdog points the canary Service, which always exists,
   // at stable's pods.
   if (hasMatchStep(plan.target) && fallbackSelectorPatch !== null) rollbackPatches.push(fallbackSelectorPatch);
-  return watchdog?.start(cache, { plan, guard, rollbackPatches, fallbackSelectorPatch }) ?? [];
+  const stable = cache.get(workload.getStableRef(plan.target.namespace, plan.target.deployment));
+  return watchdog?.start(cache, { plan, guard, stable, rollbackPatches, fallbackSelectorPatch }) ?? [];
 };
 
 /**
@@ -46,13 +47,14 @@ export const buildWatchdogStartRequests = (
  * own the Job.
  */
 export const buildWatchdogDryRun = (
-  { watchdog, router, guard }: Pick<ReconcileContext, 'watchdog' | 'router' | 'guard'>,
+  { watchdog, workload, router, guard }: Pick<ReconcileContext, 'watchdog' | 'workload' | 'router' | 'guard'>,
   plan: Plan,
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
   const orders = {
     plan,
     guard,
+    stable: cache.get(workload.getStableRef(plan.target.namespace, plan.target.deployment)),
     rollbackPatches: router.planDeferredRollback(cache, plan.target, guard),
     fallbackSelectorPatch: null,
   };

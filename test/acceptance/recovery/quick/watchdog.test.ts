@@ -123,3 +123,25 @@ test(
     expect(shop.cluster.calls.filter(({ resource }) => resource === 'jobs')).toEqual([]);
   }),
 );
+
+test(
+  "the watchdog Job and its dry run have stable's tolerations, node selector and image pull secrets",
+  inShop({ rps: 1 }, async (shop) => {
+    const spec = {
+      tolerations: [{ key: 'team', operator: 'Exists' }],
+      nodeSelector: { 'kubernetes.io/arch': 'amd64' },
+      imagePullSecrets: [{ name: 'registry' }],
+    };
+    const stable = structuredClone(shop.object('Deployment', 'checkout'));
+    Object.assign(Object(stable.spec).template.spec, spec);
+    shop.cluster.apply([stable]);
+    await shop.ready('shop', 'checkout');
+
+    const release = await shop.release(setUpWatchdogAccount(shop));
+
+    const creations = shop.cluster.calls.filter(({ verb, resource }) => verb === 'create' && resource === 'jobs');
+    expect(creations, release.stdout).toMatchObject(
+      [true, false].map((dryRun) => ({ dryRun, body: { spec: { template: { spec } } } })),
+    );
+  }),
+);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
 import { createJobWatchdog } from '../../../../src/adapters/watchdog/index.ts';
 import type { KubeObject, WriteRequest } from '../../../../src/base/kube/objects.ts';
+import { getWorkloadPodSpec } from '../../../../src/base/kube/workloads.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import {
   buildCacheWithJob,
@@ -250,4 +251,16 @@ describe('the watchdog’s Role', () => {
 
     expect(allowed).toEqual(expected);
   });
+});
+
+test.each([
+  { nodeSelector: { 'kubernetes.io/os': 'windows', pool: 'win' } },
+  { nodeSelector: { 'node.kubernetes.io/windows-build': '10.0.20348' } },
+  { nodeSelector: { pool: 'win' }, os: { name: 'windows' } },
+  { nodeSelector: { pool: 'win' }, tolerations: [{ key: 'os', value: 'windows' }] },
+])('the watchdog of a Windows app with %j runs on Linux', (spec) => {
+  const stable = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { template: { spec } } };
+  const job = buildWatchdogJobManifest(buildRouteWatchdogOrders({ stable }));
+
+  expect(getWorkloadPodSpec(job)['nodeSelector']).toEqual({ 'kubernetes.io/os': 'linux' });
 });

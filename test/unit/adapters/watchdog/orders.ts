@@ -49,6 +49,7 @@ const buildRouteRollbackPatch = (ref: ReturnType<typeof buildHttpRouteRef>) =>
 export const buildRouteWatchdogOrders = (change: Partial<WatchdogOrders> = {}): WatchdogOrders => ({
   plan: buildWatchdogPlan(),
   guard: watchdogFencingGuard,
+  stable: null,
   rollbackPatches: [
     buildRouteRollbackPatch(buildHttpRouteRef()),
     buildRouteRollbackPatch(buildGrpcRouteRef('checkout-grpc')),
@@ -64,6 +65,7 @@ export const buildRouteWatchdogOrders = (change: Partial<WatchdogOrders> = {}): 
 export const buildReplicaWatchdogOrders = (): WatchdogOrders => ({
   plan: buildWatchdogPlan({ capabilities: POD_SPLIT_CAPABILITIES }),
   guard: watchdogFencingGuard,
+  stable: null,
   rollbackPatches: [
     JsonPatch.request(createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), [
       buildRollbackTokenTest('Deployment'),
