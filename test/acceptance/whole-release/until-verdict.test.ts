@@ -145,3 +145,38 @@ test('with two Helm releases, a new Secret goes to the one that uses it, or gets
       expect.stringContaining('unused'),
     ]);
   }));
+
+const ARGO_CD_APP = { 'argocd.argoproj.io/tracking-id': 'shop:apps/Deployment:shop/web' };
+
+test.for([
+  ['run before the canary under Argo CD', ARGO_CD_APP, {}, ['configmaps', 'jobs']],
+  ['do not run under Helm', HELM_RELEASE, {}, []],
+  ['do not run if Argo CD skips them', ARGO_CD_APP, { 'argocd.argoproj.io/hook': 'Skip' }, []],
+  ['do not run if they are also PostSync hooks', ARGO_CD_APP, { 'argocd.argoproj.io/hook': 'PostSync' }, []],
+] as const)('a `pre-install` Job and its ConfigMap %s', ([, owner, argoHook, expected]) =>
+  inTeam({ tool: 'apply', installed: buildGroupRelease('1'), inputs: { deployment: 'web' } }, async (team) => {
+    editObject(team, team.object('Deployment', 'web'), ({ metadata }) =>
+      Object.assign(metadata.annotations ?? {}, owner),
+    );
+    const metadata = { name: 'seed', annotations: { 'helm.sh/hook': 'pre-install', ...argoHook } };
+    const containers = [{ name: 'seed', image: 'seed:1', envFrom: [{ configMapRef: { name: 'seed' } }] }];
+    const hooks = [
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata },
+      {
+        apiVersion: 'batch/v1',
+        kind: 'Job',
+        metadata,
+        spec: { template: { spec: { restartPolicy: 'Never', containers } } },
+      },
+    ];
+
+    expectStatus(await team.deploy([...buildGroupRelease('2'), ...hooks], VERDICT), 'passed', 'canary-passed', 0);
+    const creations = team.cluster
+      .writes()
+      .filter(
+        ({ verb, resource, body }) =>
+          verb === 'create' && (resource === 'deployments' || Object(body).metadata?.name === 'seed'),
+      );
+    expect(creations.map(({ resource }) => resource)).toEqual([...expected, 'deployments']);
+  }),
+);

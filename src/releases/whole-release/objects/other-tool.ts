@@ -1,6 +1,7 @@
 // Predicts what Helm, Argo CD or Flux will make of rendered manifests, for `apply` with `until: verdict`.
 
 import { getObjectAnnotation, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import { findManagingTool } from '../../../base/kube/owner.ts';
 import { isJobOrPod } from '../../../base/kube/workloads.ts';
 import { readCreatingRolloutId, simulateKubectlApply } from './apply.ts';
 import { KUBECTL_APPLY_MANAGER, withoutDroppedPodSettings } from './managed-fields.ts';
@@ -43,3 +44,14 @@ export const isHookForLaterEvent = (object: KubeObject): boolean => {
   const events = getObjectAnnotation(object, 'argocd.argoproj.io/hook') ?? getObjectAnnotation(object, 'helm.sh/hook');
   return events !== undefined && !/\b(pre-upgrade|PreSync|Sync)\b/.test(events);
 };
+
+/**
+ * True for a `pre-install` hook of an app that Argo CD manages, which runs it before every sync (argoproj/argo-cd,
+ * docs/user-guide/helm.md, "Helm Hooks"). That page says that any Argo CD hook disables all Helm hooks, but the code
+ * decides for each object (`Types` in gitops-engine's pkg/sync/hook/hook.go).
+ */
+export const isInstallHookOfEverySync = (object: KubeObject, stable: KubeObject | null): boolean =>
+  /\bpre-install\b/.test(getObjectAnnotation(object, 'helm.sh/hook') ?? '') &&
+  getObjectAnnotation(object, 'argocd.argoproj.io/hook') === undefined &&
+  stable !== null &&
+  findManagingTool(stable, [['f:spec', 'f:template']])?.tool === 'argo-cd';

@@ -6,7 +6,12 @@ import { getObjectAnnotation, type KubeObject, readLastAppliedConfig } from '../
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { CREATED_BY_ANNOTATION, simulateKubectlApply } from '../objects/apply.ts';
-import { isHookForLaterEvent, isLeftByFailedCanary, simulateDeployByOtherTool } from '../objects/other-tool.ts';
+import {
+  isHookForLaterEvent,
+  isInstallHookOfEverySync,
+  isLeftByFailedCanary,
+  simulateDeployByOtherTool,
+} from '../objects/other-tool.ts';
 import { readRecordToUndo } from '../objects/record.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { buildRollbackFromRecord } from './apply-rollback.ts';
@@ -47,10 +52,18 @@ export const loadDesiredRelease = async (
   if (!source.ok) return source;
   if (!spec.wholeRelease?.applyPaths.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
   if (endsAtVerdict(spec)) {
-    const objects = source.value.objects.filter((object) => !isHookForLaterEvent(object));
+    const objects = source.value.objects.filter(
+      (object) => !isHookForLaterEvent(object) || isInstallHookOfEverySync(object, stable),
+    );
+    const migrations = source.value.migrations.map((job) =>
+      job.annotation?.when === 'before' && isInstallHookOfEverySync(job.object, stable)
+        ? { ...job, annotation: { ...job.annotation, runsOnReleases: 'all' as const } }
+        : job,
+    );
     return ok({
       ...source.value,
       objects,
+      migrations,
       via: 'apply',
       merge: simulateDeployByOtherTool,
       isLeftOver: isLeftByFailedCanary,
