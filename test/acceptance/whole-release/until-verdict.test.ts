@@ -180,3 +180,24 @@ test.for([
     expect(creations.map(({ resource }) => resource)).toEqual([...expected, 'deployments']);
   }),
 );
+
+test.for([
+  ['warns of a changed value in a Secret that Helm owns', HELM_RELEASE, 'KEY', true],
+  ['does not warn of a new key', HELM_RELEASE, 'OTHER', false],
+  ['does not warn of a Secret that Helm does not own', {}, 'KEY', false],
+] as const)('a release of rendered files %s', ([, annotations, key, isWarned]) => {
+  const secret = buildSecret('db', { annotations });
+  return inTeam(
+    { tool: 'apply', installed: [...buildGroupRelease('1'), secret], inputs: { deployment: 'web' } },
+    async (team) => {
+      const rendered = { ...buildSecret('db'), stringData: { [key]: 'a-random-password' } };
+      const release = await team.deploy([...buildGroupRelease('2'), rendered], VERDICT);
+
+      expectStatus(release, 'passed', 'canary-passed', 0);
+      expect(release.result.findings.some(({ rule }) => rule === 'helm-generated-value')).toBe(isWarned);
+      expect(/`lookup`.*--dry-run=server.*Canary weight is/s.test(release.stdout)).toBe(isWarned);
+      for (const value of ['a-random-password', btoa('a-random-password')])
+        expect(release.summary).not.toContain(value);
+    },
+  );
+});

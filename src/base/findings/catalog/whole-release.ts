@@ -19,7 +19,7 @@ export const WHOLE_RELEASE_CATALOG = {
   ),
   'helm-generated-value': defineWarningRule(
     'invalid-config',
-    'A Secret that a rolled-back release left keeps its generated values, but the chart generates new ones for each upgrade. Keep them with `lookup`.',
+    'The chart may generate new values for an existing Secret. Keep them with `lookup`, and give `helm template` the flag `--dry-run=server`.',
   ),
   'helm-hook-changes-config': defineWarningRule(
     'invalid-config',

@@ -25,6 +25,7 @@ import { findAffectedOtherDeployments, type OtherDeployments } from './other-dep
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { checkLatePrerequisites, listExtensions } from './prerequisites.ts';
 import type { NamedDeployment, PlannedCanary, WholeReleasePlan } from './release-plan.ts';
+import { checkRenderedSecrets } from './rendered-secrets.ts';
 import { aboutSkippedAction } from './rollback.ts';
 import { planTrafficCheck } from './traffic-paths.ts';
 
@@ -133,6 +134,7 @@ const buildReleasePlanFromClusterDiff = (
   for (const workload of autoscaledWorkloads) checkAutoscaledReplicas(desiredRelease, workload, report);
   if (via === 'apply' && undoneDigest === undefined && !endsAtVerdict(spec))
     checkFieldsOfOtherApplyManagers(items, report);
+  if (via === 'apply' && undoneDigest === undefined) checkRenderedSecrets(items, report);
   checkRollbackKeepsMigrations(planning, report);
   const others =
     via === 'followers' || isFirst
