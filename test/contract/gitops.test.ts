@@ -84,3 +84,14 @@ test('a documented workflow that commits a release does not start itself again',
   expect(commits).not.toEqual([]);
   expect(commits.filter((command) => !command.includes('[skip ci]'))).toEqual([]);
 });
+
+test('every example of `until: verdict` has metrics and requires their analysis', () => {
+  const blocks = listRepositoryFiles('README.md', 'docs/**/*.md').flatMap(
+    (file) => readRepositoryFile(file).match(/^```yaml\n.*?^```$/gms) ?? [],
+  );
+  const files = listRepositoryFiles('examples/**/*.yml', 'examples/**/*.yaml').map((file) => readRepositoryFile(file));
+  const gates = [...blocks, ...files].filter((text) => /until(: |=)verdict/.test(text));
+
+  expect(gates).not.toEqual([]);
+  expect(gates.filter((text) => !/require-analysis(: true|\n)/.test(text) || !/metrics[:=]/.test(text))).toEqual([]);
+});

@@ -6,3 +6,4 @@ canary:
   weights: 5, 10, 20, 50, 80
   interval: 60s
   prometheus: service://monitoring/prometheus:9090
+  skipAnalysis: false # true only for Argo CD's first sync, or to fix a stuck update

@@ -246,3 +246,13 @@ describe('a hook that is repeated after its canary failed', () => {
     }),
   );
 });
+
+test(
+  'with `require-analysis`, a first install passes only with `skip-analysis`',
+  inShop(UNDER_ARGO_CD, async (shop) => {
+    const inputs = { ...VERDICT, deployment: 'cart', image: 'registry.example/cart:1', 'require-analysis': 'true' };
+
+    expectStatus(await shop.release(inputs), 'rejected', 'deployment-not-found', 1);
+    expectStatus(await shop.release({ ...inputs, 'skip-analysis': 'true' }), 'passed', 'nothing-to-test', 0);
+  }),
+);

@@ -35,6 +35,8 @@ spec:
             - checkout
             - "--image={{ .Values.image.repository }}:{{ .Values.image.tag }}"
             - --until=verdict
+            - --require-analysis
+            - "--skip-analysis={{ .Values.canary.skipAnalysis }}"
             - --route=httproute/checkout
             - "--weights={{ .Values.canary.weights }}"
             - "--interval={{ .Values.canary.interval }}"

@@ -51,6 +51,9 @@ export const playArgoCdHook = async (team: Team): Promise<void> => {
   const hooks = await runHookPods(team);
   fs.cpSync(join(REPOSITORY_ROOT, EXAMPLE, 'chart'), join(team.clone, MANIFESTS_FOLDER), { recursive: true });
   await team.push({
+    [`${MANIFESTS_FOLDER}/values.yaml`]: team
+      .readDocument(`${EXAMPLE}/chart/values.yaml`)
+      .replace('skipAnalysis: false', 'skipAnalysis: true'),
     [`${MANIFESTS_FOLDER}/templates/web.yaml`]: team
       .readDocument(`${EXAMPLE}/chart/templates/web.yaml`)
       .replace('- name: web', '- { name: canary-gateway, namespace: default }')
