@@ -1,4 +1,5 @@
 import { type ConfigFinding, createConfigFinding } from '../base/findings/position.ts';
+import { findPasteMistake } from '../base/kube/manifests/syntax-errors.ts';
 import {
   applyOverrides,
   checkEnvironmentsShape,
@@ -28,6 +29,7 @@ import {
   type ParsedYaml,
   parseYaml,
   type SourcePosition,
+  toPasteFinding,
   type YamlMapEntry,
 } from './text/tree.ts';
 import { findClosestName, formatBacktickList, quoteUserValue, suggestClosestName } from './text/words.ts';
@@ -73,6 +75,8 @@ export const parseConfigFile = (
   if (tree.kind !== 'map') {
     const isBlank = tree.kind === 'scalar' && tree.text.trim() === '';
     if (isBlank) return { tree: emptyMap, issues };
+    const pasted = findPasteMistake(file.text, 1);
+    if (pasted !== null) return { tree: null, issues: [toPasteFinding(file.path, '', pasted)] };
     const message = 'The config file must be a map of input names to values, such as `deployment: checkout`';
     return { tree: null, issues: [...issues, createConfigFinding('invalid-config-file', tree.place, message)] };
   }

@@ -4,6 +4,7 @@ import { type ConfigFinding, createConfigFinding } from '../../base/findings/pos
 import { type DocumentPath, listDocumentObjects } from '../../base/kube/manifests/lists.ts';
 import {
   type Conversions,
+  findPasteMistakeInHeader,
   type Location,
   type ManifestDocument,
   type ManifestParseError,
@@ -12,7 +13,7 @@ import {
 import { asRecord, asString, isRecord, type UnknownRecord } from '../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import type { ConfigReader } from '../reader/fields.ts';
-import { explainHtmlPage, type SourcePosition } from '../text/tree.ts';
+import { explainHtmlPage, type SourcePosition, toPasteFinding } from '../text/tree.ts';
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 
 /** The size limit for a manifest file. Even the `kustomize build` output of a large application is far smaller. */
@@ -123,7 +124,8 @@ const isHelmPullNotice = (content: unknown): boolean => Object.keys(asRecord(con
 const collectManifestObjects = (file: string, documents: readonly ManifestDocument[]): ParsedManifestFile => {
   const objects: LocatedManifestObject[] = [];
   const issues: ConfigFinding[] = [];
-  for (const { value, locate } of documents) {
+  for (const document of documents) {
+    const { value, locate } = document;
     if (isHelmPullNotice(value)) continue;
     for (const { content, path } of listDocumentObjects(value)) {
       const at = (innerPath: DocumentPath): SourcePosition => {
@@ -131,6 +133,8 @@ const collectManifestObjects = (file: string, documents: readonly ManifestDocume
         return { file, ...locate(fullPath), path: fullPath.reduce<string>(appendKeyPath, '') };
       };
       const object = identifyManifestObject(content, at, path.length === 0);
+      const pasted = object.ok ? null : findPasteMistakeInHeader(document);
+      if (pasted !== null) return { objects: null, issues: [toPasteFinding(file, '', pasted)] };
       if (object.ok) objects.push(object.value);
       else issues.push(object.problem);
     }

@@ -13,7 +13,12 @@ import {
 } from 'yaml';
 import type { Position } from '../../base/findings/finding.ts';
 import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
-import { explainCommonYamlMistake } from '../../base/kube/manifests/syntax-errors.ts';
+import {
+  explainCommonYamlMistake,
+  findPasteMistake,
+  NO_BREAK_SPACE,
+  type PasteMistake,
+} from '../../base/kube/manifests/syntax-errors.ts';
 import { stripSurroundingQuotes } from './quotes.ts';
 import { appendKeyPath, quoteUserValue } from './words.ts';
 
@@ -227,7 +232,10 @@ export const parseYaml = (file: string, rawText: string, root: string): ParsedYa
   // One typo causes parser errors in all the YAML after it, so only the first error is reported.
   const [firstError] = document.errors;
   if (firstError !== undefined) {
-    const message = describeYamlTypo(text, firstError, lineCounter.linePos(firstError.pos[0]).line);
+    const { line } = lineCounter.linePos(firstError.pos[0]);
+    const pasted = findPasteMistake(text, line);
+    if (pasted !== null) return { tree: null, issues: [toPasteFinding(file, root, pasted)] };
+    const message = describeYamlTypo(text, firstError, line);
     return {
       tree: null,
       issues: [createConfigFinding('invalid-yaml', getPositionAtOffset(context, firstError.pos[0], root), message)],
@@ -236,6 +244,9 @@ export const parseYaml = (file: string, rawText: string, root: string): ParsedYa
   const tree = document.contents === null ? null : buildYamlTreeWithPositions(context, document.contents, root, 0);
   return { tree, issues: context.issues };
 };
+
+export const toPasteFinding = (file: string, path: string, { message, ...location }: PasteMistake): ConfigFinding =>
+  createConfigFinding('invalid-yaml', { file, path, ...location }, `Invalid YAML: ${message}`);
 
 const describeYamlTypo = (text: string, error: YAMLError, line: number): string => {
   const lineText = text.split('\n')[line - 1] ?? '';
@@ -354,6 +365,8 @@ const buildMapEntries = (
     );
     const firstLine = name === null ? undefined : lineOfKey.get(name);
     if (name === null) context.issues.push(createConfigFinding('invalid-yaml', place, 'Keys must be plain strings'));
+    else if (/^-?\u00a0/.test(name))
+      context.issues.push(createConfigFinding('invalid-yaml', place, `Invalid YAML: ${NO_BREAK_SPACE}`));
     else if (firstLine !== undefined) {
       context.issues.push(
         createConfigFinding(

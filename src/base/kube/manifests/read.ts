@@ -8,7 +8,7 @@ import type { DocumentPath } from './lists.ts';
 import { RefusalError, type RefusalKind } from './refusal.ts';
 import { type DocumentText, splitManifestDocuments } from './split.ts';
 import { parseDocumentToNodes } from './syntax.ts';
-import { explainMergeConflictOrTemplate } from './syntax-errors.ts';
+import { explainMergeConflictOrTemplate, findPasteMistake } from './syntax-errors.ts';
 import { type AliasBudget, convertDocumentToJson, type DuplicateKey } from './values.ts';
 
 export const MAX_MANIFEST_MIB = 64;
@@ -119,7 +119,10 @@ const readManifestDocument = (
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;
     const cause = error.kind === 'invalid' ? explainMergeConflictOrTemplate(parsedText.text, error.offset) : null;
-    return problem({ documentText, kind: error.kind, message: cause ?? error.message, ...locateOffset(error.offset) });
+    const location = locateOffset(error.offset);
+    const pasted =
+      error.kind === 'invalid' ? findPasteMistake(documentText.text, location.line, documentText.line) : null;
+    return problem({ documentText, kind: error.kind, message: cause ?? error.message, ...location, ...pasted });
   }
 };
 
@@ -150,3 +153,7 @@ export const measureSizeWithAliasesExpanded = (text: string, maxBytes: number): 
     if (budget.remainingBytes >= 0 && estimateMaxAliasExpansion(source.text) > 1) readManifestDocument(source, budget);
   return maxBytes - budget.remainingBytes;
 };
+
+/** A no-break space can leave the YAML valid, and hide the object's `kind` or name. */
+export const findPasteMistakeInHeader = ({ documentText, locate }: ManifestDocument) =>
+  findPasteMistake(documentText.text, locate(['metadata']).line, documentText.line);

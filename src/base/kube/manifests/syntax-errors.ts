@@ -69,3 +69,27 @@ export const describeYamlSyntaxError = ({ code, message, pos }: YAMLError, text:
   DESCRIPTIONS_BY_MESSAGE.find(([pattern]) => pattern.test(message))?.[1] ??
   DESCRIPTIONS[code] ??
   UNEXPECTED;
+
+export interface PasteMistake {
+  readonly line: number;
+  readonly column: number;
+  readonly message: string;
+}
+
+export const NO_BREAK_SPACE = 'the line has a no-break space (U+00A0). Replace it with a normal space';
+
+/**
+ * Finds a Markdown fence or a no-break space in a text that was rejected. A block scalar may contain both, so a line
+ * counts only if it is not indented, or is the one with the error. Lines start at `firstLine`.
+ */
+export const findPasteMistake = (text: string, errorLine: number, firstLine = 1): PasteMistake | null => {
+  for (const [index, lineText] of text.split('\n').entries()) {
+    const line = firstLine + index;
+    if (lineText.startsWith(' ') && line !== errorLine) continue;
+    if (/^\s*(?:```|~~~)/.test(lineText))
+      return { line, column: 1, message: 'the line is a Markdown code fence. Remove the opening and the closing one' };
+    if (/^[ -]*(?:\w[\w./-]*:?)?\u00a0/.test(lineText))
+      return { line, column: lineText.indexOf('\u00a0') + 1, message: NO_BREAK_SPACE };
+  }
+  return null;
+};

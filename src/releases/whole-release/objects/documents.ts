@@ -1,6 +1,10 @@
 // Parses the manifests of a release. Errors give a line and never quote the text, which may hold secrets.
 import { listDocumentObjects } from '../../../base/kube/manifests/lists.ts';
-import { type ReadOptions, readManifestDocuments } from '../../../base/kube/manifests/read.ts';
+import {
+  findPasteMistakeInHeader,
+  type ReadOptions,
+  readManifestDocuments,
+} from '../../../base/kube/manifests/read.ts';
 import type { DocumentText } from '../../../base/kube/manifests/split.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
@@ -47,6 +51,9 @@ export const parseKubeObjects = (
     const { value, locate, documentText: source } = document.value;
     for (const { content, path } of listDocumentObjects(value)) {
       const missingField = findMissingRequiredField(content);
+      const pasted = missingField === null ? null : findPasteMistakeInHeader(document.value);
+      if (pasted !== null)
+        return problem(`${formatManifestLocation(file, pasted.line, source)} cannot be read: ${pasted.message}`);
       if (missingField !== null)
         return problem(
           `${formatManifestLocation(file, locate(path).line, source)} is not a Kubernetes object: it has no ${missingField}`,
