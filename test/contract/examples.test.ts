@@ -33,6 +33,7 @@ const EXPRESSION_VALUES: Readonly<Record<string, string>> = {
   'secrets.EVENTS_WEBHOOK': 'https://hooks.invalid/key',
   'secrets.PAGERDUTY_KEY': 'k'.repeat(32),
   'inputs.image': 'a/b:2',
+  'inputs.skip-analysis': 'false',
   'inputs.namespace': 'shop',
   'secrets.METRICS_CA': '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----',
 };

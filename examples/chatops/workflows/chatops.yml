@@ -15,6 +15,10 @@ on:
         required: true
         default: status
         options: [status, pause, abort, resume, promote, rollback]
+      skip-analysis:
+        description: Fast rollback. Shift all traffic as soon as the earlier version is ready
+        type: boolean
+        default: false
 
 permissions:
   contents: read
@@ -83,6 +87,7 @@ jobs:
       - uses: OWNER/canary-rollout@v1
         with:
           command: rollback
+          skip-analysis: ${{ inputs.skip-analysis }}
           deployment: checkout
           namespace: shop
           weights: 20, 50

@@ -28,10 +28,10 @@ const WITH_PULL = { github: { pulls: [{ number: 7, headSha: SHA }] } };
 const buildDispatch = (command: string): RunEvent => ({ name: 'workflow_dispatch', payload: { inputs: { command } } });
 
 /** Runs `init` and its printed steps. `trigger` returns the status of each of the action's steps, then each script. */
-const setUpRepository = async (shop: Shop, flags: StepInputs = {}, files: StepInputs = {}) => {
+const setUpRepository = async (shop: Shop, flags: StepInputs = {}, files: StepInputs = {}, options = {}) => {
   const repository = openInitRepository(shop, files);
   const { workspace, init, read } = repository;
-  const { code, output } = await init({ weights: '50', interval: '20s', drain: '1s', ...flags });
+  const { code, output } = await init({ weights: '50', interval: '20s', drain: '1s', ...flags }, options);
   expect(code, output).toBe(0);
   const rbac = readYamlObjects(join(workspace, '.github/canary-rbac.yml'));
   shop.cluster.apply(rbac.filter(({ kind }) => kind === 'ServiceAccount'));
@@ -75,7 +75,71 @@ const setUpRepository = async (shop: Shop, flags: StepInputs = {}, files: StepIn
   return { ...repository, output, summaries, vars, expectSteps };
 };
 
+describe('`require-analysis`', () => {
+  const WITH_METRICS = { withoutMetrics: false };
+  const FLAGGER = {
+    ownerReferences: [{ apiVersion: 'flagger.app/v1beta1', kind: 'Canary', name: 'checkout', uid: '1' }],
+  };
+
+  test(
+    'binds the release and its plan if metrics were found, but not the rollback',
+    inShop({ ...WITH_PULL, rps: 100 }, async (shop) => {
+      const { read, expectSteps } = await setUpRepository(shop, { interval: '1s' }, {}, WITH_METRICS);
+
+      expect(read('canary.yml')).not.toContain('require-analysis');
+      for (const path of ['workflows/release-checkout.yml', 'workflows/control-checkout.yml'])
+        await expect(read(path)).toMatchFileSnapshot(`../../cli/init/golden/${path}`);
+      await expectSteps('release-checkout', PUSH, ['promoted']);
+    }),
+  );
+
+  test.for([
+    ['for the logs fallback', {}, {}, {}, 'logs'],
+    ['for a dry-run analysis', { rps: 100 }, { mode: 'dry-run' }, {}, 'http'],
+    ['under Flagger', { rps: 100 }, {}, FLAGGER, 'http'],
+  ] as const)('is left out %s', ([, options, flags, metadata, preset]) =>
+    inShop(options, async (shop) => {
+      const stable = shop.object('Deployment', 'checkout');
+      shop.cluster.apply([{ ...stable, metadata: { ...stable.metadata, ...metadata } }]);
+      const { read } = await setUpRepository(shop, flags, {}, WITH_METRICS);
+
+      expect(parse(read('canary.yml')).metrics).toEqual([{ preset }]);
+      expect(read('canary.yml') + read('workflows/release-checkout.yml')).not.toContain('require-analysis');
+    })(),
+  );
+
+  test(
+    'binds only the service with metrics, if another has none',
+    inShop({ ...WITH_PULL, rps: 100 }, async (shop) => {
+      shop.cluster.apply(buildRoutedService('api', '1'));
+      await shop.ready('shop', 'api');
+      const checkout = { ...shop.object('Deployment', 'checkout'), metadata: { name: 'checkout' } };
+      const files = { 'app.yaml': formatManifests([checkout, ...buildRoutedService('api', '2')]) };
+      const flags = { deployment: 'checkout,api', apply: 'app.yaml' };
+      const { read, expectSteps } = await setUpRepository(shop, flags, files, WITH_METRICS);
+
+      const { services } = parse(read('canary.yml'));
+      expect([services.checkout['require-analysis'], services.api['require-analysis']]).toEqual([true, undefined]);
+      await expectSteps('control-checkout', PULL_REQUEST, expect.arrayContaining(['planned']));
+    }),
+  );
+});
+
 describe('the control workflow', () => {
+  test(
+    'its fast rollback skips the analysis',
+    inShop(WITH_PULL, async (shop) => {
+      const { expectSteps, summaries } = await setUpRepository(shop);
+      const payload = { inputs: { command: 'rollback', 'skip-analysis': true } };
+      await expectSteps('release-checkout', PUSH, ['promoted']);
+
+      await expectSteps('control-checkout', { name: 'workflow_dispatch', payload }, ['promoted']);
+
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      expect(summaries.at(-1)).toContain('`skip-analysis` is set');
+    }),
+  );
+
   test(
     'it plans a pull request, and rolls back a promoted release',
     inShop(WITH_PULL, async (shop) => {

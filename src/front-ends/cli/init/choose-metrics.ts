@@ -91,6 +91,16 @@ const chooseSubstitute = async (cli: CliContext, why: string): Promise<Result<Co
   return ok({ values: { ...toPresetInput(LOGS_PRESET), load: path.value }, comments: { metrics: comment } });
 };
 
+/**
+ * Flagger and Argo Rollouts reject `require-analysis`. They run the pods in a workload of their own, so the Deployment
+ * has no replicas, or is Flagger's primary.
+ */
+const canRequireAnalysis = (values: InitInputValues, deployment: KubeObject): boolean =>
+  values['mode'] !== 'dry-run' &&
+  values['on-no-data'] !== 'ignore' &&
+  asBuiltInKind('Deployment', deployment).spec?.replicas !== 0 &&
+  !deployment.metadata.ownerReferences?.some(({ kind }) => kind === 'Canary');
+
 /** Returns the inputs to add to `values`. If some providers have stable's metrics, only those are offered. */
 export const chooseMetrics = async (
   cli: CliContext,
@@ -158,5 +168,8 @@ export const chooseMetrics = async (
     );
   if (!choice.value.hasData || 'metrics' in values) return ok({ values: { ...provider, ...metrics }, comments: {} });
   const preset = await choosePreset(cli, (extra, presets) => probe({ ...provider, ...extra }, presets), choice.value);
-  return ok({ ...preset, values: { ...provider, ...preset.values } });
+  const required = canRequireAnalysis(values, deployment) && {
+    'require-analysis': values['require-analysis'] ?? 'true',
+  };
+  return ok({ ...preset, values: { ...provider, ...preset.values, ...required } });
 };

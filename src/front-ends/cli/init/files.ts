@@ -46,10 +46,13 @@ export const hasUntilVerdictInput = (values: InitInputValues): boolean => values
 
 /**
  * The image and secrets go into the workflow instead of the config file. The image changes with each commit, and only a
- * workflow can read secrets. `until: verdict` stays beside the deploy step that it needs.
+ * workflow can read secrets. `until: verdict` stays beside the deploy step that it needs. In the config file,
+ * `require-analysis` would also bind a rollback, whose metrics may be down in an incident.
  */
 const belongsInConfigFile = ({ name, inConfigFile }: (typeof INPUTS)[number], values: InitInputValues): boolean => {
   const text = values[name] ?? '';
+  // The overrides of one service have no `deployment`, and only the config file can hold them.
+  if (name === 'require-analysis' && 'deployment' in values) return false;
   if (name === 'until' && hasUntilVerdictInput(values)) return false;
   const hasSecret = /\$\{\{\s*secrets\./.test(text) || (name === 'prometheus' && hasUrlCredentials(text));
   return inConfigFile && name !== 'image' && !hasSecret;
@@ -225,13 +228,27 @@ ${steps}`;
   return { path: `.github/workflows/release-${workflowName}.yml`, text };
 };
 
+const FAST_ROLLBACK_INPUT = `      skip-analysis:
+        description: Fast rollback. Shift all traffic as soon as the earlier version is ready
+        type: boolean
+        default: false
+`;
+
 /** Builds the workflow for `abort`, `rollback` and a `plan` of each pull request, with the release's login and inputs. */
 export const buildControlWorkflowFile = (values: InitInputValues, options: InitWorkflowOptions): ConfigFile => {
   const workflowName = getWorkflowName(values, options);
   const releaseInputs = buildReleaseStepInputs(values, options);
-  const { image: _image, apply: _apply, until: _until, ...commandInputs } = releaseInputs;
+  const {
+    image: _image,
+    apply: _apply,
+    until: _until,
+    'require-analysis': _required,
+    ...commandInputs
+  } = releaseInputs;
+  const offersRollback = !hasUntilVerdictInput(values);
+  const rollbackInputs = offersRollback && { 'skip-analysis': toActionsExpression('inputs.skip-analysis') };
   const commandSteps = renderJobSteps(
-    { command: toActionsExpression('inputs.command'), ...commandInputs },
+    { command: toActionsExpression('inputs.command'), ...rollbackInputs, ...commandInputs },
     { ...options, imageSteps: [], comment: undefined },
   );
   // A plan notifies nobody. It sets no commit status, because a failed one would outlast a successful re-run.
@@ -243,9 +260,9 @@ export const buildControlWorkflowFile = (values: InitInputValues, options: InitW
     { ...options, comment: 'A plan pulls no image, so the image need not be built yet.' },
     ['id: plan', 'continue-on-error: true'],
   );
-  const [commands, rollbackHint] = hasUntilVerdictInput(values)
-    ? ['abort', 'To undo a deployed version, revert its commit']
-    : ['abort, rollback', 'rollback undoes the last promoted release'];
+  const [commands, rollbackHint] = offersRollback
+    ? ['abort, rollback', 'rollback undoes the last promoted release']
+    : ['abort', 'To undo a deployed version, revert its commit'];
   const text = `# Keep the login and the inputs the same as in release-${workflowName}.yml.
 name: control ${workflowName}
 on:
@@ -258,7 +275,7 @@ on:
         type: choice
         default: abort
         options: [${commands}]
-
+${offersRollback ? FAST_ROLLBACK_INPUT : ''}
 ${renderPermissions(values, options)}
 # There is no concurrency group, because an abort must not wait for the release that it stops.
 jobs:

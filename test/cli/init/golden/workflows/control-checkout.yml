@@ -10,6 +10,10 @@ on:
         type: choice
         default: abort
         options: [abort, rollback]
+      skip-analysis:
+        description: Fast rollback. Shift all traffic as soon as the earlier version is ready
+        type: boolean
+        default: false
 
 permissions:
   contents: read
@@ -28,6 +32,7 @@ jobs:
       - uses: my-org/canary-rollout@v1
         with:
           command: ${{ inputs.command }}
+          skip-analysis: ${{ inputs.skip-analysis }}
           namespace: shop
           watchdog-image: ${{ vars.CANARY_WATCHDOG_IMAGE }}
           watchdog-service-account: canary-watchdog
@@ -51,6 +56,7 @@ jobs:
           command: plan
           image: registry.example/checkout:${{ github.sha }}
           namespace: shop
+          require-analysis: "true"
           watchdog-image: ${{ vars.CANARY_WATCHDOG_IMAGE }}
           watchdog-service-account: canary-watchdog
           kubeconfig: ${{ secrets.KUBECONFIG }}

@@ -26,6 +26,7 @@ jobs:
         with:
           image: registry.example/checkout:${{ github.sha }}
           namespace: shop
+          require-analysis: "true"
           watchdog-image: ${{ vars.CANARY_WATCHDOG_IMAGE }}
           watchdog-service-account: canary-watchdog
           kubeconfig: ${{ secrets.KUBECONFIG }}
