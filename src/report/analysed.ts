@@ -4,7 +4,7 @@ import { listMembers } from '../base/model/group.ts';
 import { NOT_ANALYSED_TEXTS, type NotAnalysedCause } from '../base/model/not-analysed.ts';
 import { isPromotedOrPassed, type RunOutcome } from '../base/model/outcome.ts';
 import { findWhyNotAnalysed } from '../core/rollout/status.ts';
-import { formatTruncatedNameList } from './clusters.ts';
+import { formatTruncatedNameList } from './numbers.ts';
 import type { ReportSubject } from './subject.ts';
 
 /** Returns null if every named Deployment that changes had a canary, and each was analysed. */

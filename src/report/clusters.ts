@@ -10,6 +10,7 @@ import {
   toMarkdown,
 } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
+import { formatTruncatedNameList } from './numbers.ts';
 import { getOutcomeStatus } from './result.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
 import { type ReportSubject, wasRolloutAborted } from './subject.ts';
@@ -77,11 +78,6 @@ export interface ClustersReport {
 
 export const findWorstReleaseStatus = (rows: readonly ReleaseStatusRow[]): ClusterReleaseStatus =>
   RELEASE_STATUSES_WORST_FIRST.find((status) => rows.some((row) => row.releaseStatus === status)) ?? 'not-started';
-
-const MAX_LISTED_NAMES = 3;
-
-export const formatTruncatedNameList = (names: readonly string[]): string =>
-  `${names.slice(0, MAX_LISTED_NAMES).join(', ')}${names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : ''}`;
 
 /** Builds a headline such as `🔴 checkout: rolled back in us-east · done in 1 of 3 clusters, 1 not started`. */
 export const buildClustersHeadline = ({ deployment, rows }: ClustersReport): InlineText => {

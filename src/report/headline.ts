@@ -12,7 +12,6 @@ import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
 import { findCanaryStartError, findWhyNotAnalysed, formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { describeMissingAnalysis } from './analysed.ts';
-import { formatTruncatedNameList } from './clusters.ts';
 import { buildExternalControllerHeadline } from './controllers/headline.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import { formatAbortCause, formatReasonClause, formatReasonSuffix } from './headline-cause.ts';
@@ -33,7 +32,7 @@ import {
   toMarkdown,
   toPlainText,
 } from './inline.ts';
-import { formatUtcTimeToMinute } from './numbers.ts';
+import { formatTruncatedNameList, formatUtcTimeToMinute } from './numbers.ts';
 import { summariseStableOutage } from './outage.ts';
 import { buildControlCommandHeadline, buildUnchangedHeadline } from './overview.ts';
 import { buildPlanHeadline, selectRiskiestPlan } from './plan-headline.ts';

@@ -52,3 +52,8 @@ const MAX_UNIT_LENGTH = 20;
 /** Formats a measured value with its unit. Returns an empty string if the value is not finite. */
 export const formatMetricValue = (value: number, unit: string | null): string =>
   Number.isFinite(value) ? formatNumber(value, truncateWithEllipsis(unit ?? '', MAX_UNIT_LENGTH)) : '';
+
+const MAX_LISTED_NAMES = 3;
+
+export const formatTruncatedNameList = (names: readonly string[]): string =>
+  `${names.slice(0, MAX_LISTED_NAMES).join(', ')}${names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : ''}`;

@@ -1,12 +1,12 @@
 // Renders the pull request comment that the services of a monorepo share.
 import {
   findWorstReleaseStatus,
-  formatTruncatedNameList,
   RELEASE_STATUS_DISPLAY,
   type ReleaseStatusRow,
   renderSharedStatusComment,
 } from './clusters.ts';
 import { type InlineText, inlineText } from './inline.ts';
+import { formatTruncatedNameList } from './numbers.ts';
 
 export interface ServicesReport {
   readonly namespaces: readonly string[];

@@ -24,6 +24,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ['core/rollout/reconciler'],
   ['core/rollout'],
   ['adapters/routers', 'adapters/watchdog', 'report'],
+  ['preflight/traffic'],
   ['preflight/rules', 'config'],
   ['config/migrate'],
   ['adapters/cluster', 'adapters/providers', 'adapters/github', 'adapters/notifiers', 'adapters/system'],
@@ -99,6 +100,7 @@ const PURE_FOLDERS = [
   ...[
     'base/kube/manifests',
     'preflight/rules',
+    'preflight/traffic',
     'config',
     'config/migrate',
     'releases/controllers/adapters',

@@ -15,7 +15,7 @@ export { isStableDeployedByUser } from './machine/phases/in-place.ts';
 export { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from './machine/phases/verify-stable.ts';
 export { getCheckDeadline } from './machine/phases/workflows.ts';
 export { reopenSavedRollout } from './machine/reopen.ts';
-export { canAnalyseRequests, hasStepEndedUnanalysed, hasStepPassedWithoutData } from './machine/steps.ts';
+export { hasStepEndedUnanalysed, hasStepPassedWithoutData } from './machine/steps.ts';
 export { isStableUnableToTakeTraffic } from './machine/transitions.ts';
 export { findWaitDeadline, isWaitNoticeable, type WaitDeadline } from './machine/wait-deadline.ts';
 export { isAwaitingApproval } from './machine/waiting.ts';

@@ -30,16 +30,21 @@ const IS_OBSTACLE_BY_RULE: Readonly<Partial<Record<RuleId, boolean>>> = {
 /** A release without a canary needs no metrics, and a service that is down often has none. */
 const METRIC_CODES: readonly ReasonCode[] = ['metrics-unreachable', 'metric-not-found', 'metric-invalid'];
 
-const isCanaryObstacle = ({ severity, rule, code }: Finding): boolean =>
-  severity === 'error' && (IS_OBSTACLE_BY_RULE[rule] ?? OBSTACLE_CODES.includes(code));
+/** The cluster has accepted a rollback's version before, so it refuses the canary's objects and not the version. */
+const ROLLBACK_OBSTACLE_CODES: readonly ReasonCode[] = [...OBSTACLE_CODES, 'refused-by-cluster', 'credentials-expire'];
+
+const isCanaryObstacle = ({ severity, rule, code }: Finding, { command }: Spec): boolean => {
+  const codes = command === 'rollback' ? ROLLBACK_OBSTACLE_CODES : OBSTACLE_CODES;
+  return severity === 'error' && (IS_OBSTACLE_BY_RULE[rule] ?? codes.includes(code));
+};
 
 /** True if no error would stop a release with `skip-analysis`. */
-export const canSkipErrors = (findings: readonly Finding[]): boolean =>
-  !hasErrors(findings.filter((finding) => !isCanaryObstacle(finding) && !METRIC_CODES.includes(finding.code)));
+export const canSkipErrors = (findings: readonly Finding[], spec: Spec): boolean =>
+  !hasErrors(findings.filter((finding) => !isCanaryObstacle(finding, spec) && !METRIC_CODES.includes(finding.code)));
 
 /** Returns the first error that rules out a canary, unless another one rules out the release. */
-export const findCanaryObstacle = (findings: readonly Finding[]): Finding | null =>
-  (canSkipErrors(findings) && findings.find(isCanaryObstacle)) || null;
+export const findCanaryObstacle = (findings: readonly Finding[], spec: Spec): Finding | null =>
+  canSkipErrors(findings, spec) ? (findings.find((finding) => isCanaryObstacle(finding, spec)) ?? null) : null;
 
 /** Without a canary, a rollback could not pause for the approval or the later job that the user has asked for. */
 export const mayGoWithoutCanary = ({ command, skipsAnalysis, steps, policy }: Spec): boolean => {

@@ -138,9 +138,9 @@ export const planWayOut = async (
   const { spec } = input;
   const rejection = { kind: 'rejected', findings } as const;
   const rejectionWithAdvice = { ...rejection, findings: withSkipAnalysisAdvice(findings, spec) };
-  const obstacle = spec.workloadAdapter === undefined ? findCanaryObstacle(findings) : null;
+  const obstacle = spec.workloadAdapter === undefined ? findCanaryObstacle(findings, spec) : null;
   if (obstacle === null)
-    return spec.command === 'rollback' && !spec.skipsAnalysis && canSkipErrors(findings)
+    return spec.command === 'rollback' && !spec.skipsAnalysis && canSkipErrors(findings, spec)
       ? rejectionWithAdvice
       : rejection;
 
@@ -151,7 +151,7 @@ export const planWayOut = async (
   const { canaries } = release;
   const isDeployedByUser = endsAtVerdict(spec) || spec.policy.until?.kind === 'promotion';
   if (!isDeployedByUser && !canaries.every((canary) => canUpdateStable(canary, spec))) return rejection;
-  if (!canSkipErrors(release.warnings)) return rejection;
+  if (!canSkipErrors(release.warnings, spec)) return rejection;
   const isRevert = endsAtVerdict(spec) && (await bringsNoNewVersion(input, namespace, release));
   if (!isRevert && !mayGoWithoutCanary(spec)) return rejectionWithAdvice;
 

@@ -178,9 +178,27 @@ describe('an open rollout of the same image', () => {
 });
 
 test.for([
-  ['a Deployment that does not exist yet', { deployment: 'cart', route: '' }, 'passed', 'nothing-to-test', 0],
-  ['a namespace that does not exist yet', { namespace: 'new', route: '' }, 'passed', 'nothing-to-test', 0],
-  ['the plan of a first release', { deployment: 'cart', route: '', command: 'plan' }, 'planned', 'planned', 0],
+  [
+    'a Deployment that does not exist yet',
+    { deployment: 'cart', image: 'registry.example/cart:1', route: '' },
+    'passed',
+    'nothing-to-test',
+    0,
+  ],
+  [
+    'a namespace that does not exist yet',
+    { image: 'registry.example/cart:1', namespace: 'new', route: '' },
+    'passed',
+    'nothing-to-test',
+    0,
+  ],
+  [
+    'the plan of a first release',
+    { deployment: 'cart', image: 'registry.example/cart:1', route: '', command: 'plan' },
+    'planned',
+    'planned',
+    0,
+  ],
   ['the running image', { image: STABLE_IMAGE }, 'unchanged', 'already-running', 0],
   ['`command: rollback`', { command: 'rollback', image: '' }, 'rejected', 'invalid-config', 1],
   ['`on-cancel: keep`', { 'on-cancel': 'keep' }, 'rejected', 'invalid-config', 1],

@@ -40,7 +40,7 @@ describe('the cluster name in reports', () => {
       "⚪ canary-rollout in eu-west: nothing was touched: 1 error in the configuration
       ⚪ checkout in eu-west: nothing was touched: no answer
       🟢 checkout in eu-west: nothing to do: it runs
-      🟢 checkout in eu-west: first release: created and ready, without canary analysis
+      🟢 checkout in eu-west: first release: created and ready · not analysed: there is no stable to compare with
       ⚠️ 7 open rollouts in eu-west, 2 of them orphaned
       ⚪ no rollout is open in eu-west
       🟢 sweep in eu-west: 4 open rollouts, all safe

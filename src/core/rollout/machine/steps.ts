@@ -77,7 +77,7 @@ export const hasStepEndedUnanalysed = (rollout: Rollout, step: StepRecord): bool
   hasStepPassedWithoutData(rollout, step) || (step.verdict === 'passed' && !canAnalyseRequests(rollout));
 
 /** False with `skip-analysis`, or if only the pods and `checks` decide. Flagger and Argo Rollouts have their own metrics. */
-export const canAnalyseRequests = ({ plan }: Rollout): boolean =>
+const canAnalyseRequests = ({ plan }: Rollout): boolean =>
   plan.metrics.length > 0 ||
   plan.analysis.logs !== undefined ||
   plan.load !== undefined ||

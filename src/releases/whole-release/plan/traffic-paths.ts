@@ -12,6 +12,7 @@ import { listNamedDeployments } from '../../../base/model/group.ts';
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
+import { readTrafficObjects } from '../../../preflight/read-traffic.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import { listRouteTypes } from '../../../preflight/traffic/backends.ts';
 import { aboutBrokenPath, listNamedOutages } from '../../../preflight/traffic/outage.ts';
@@ -25,7 +26,6 @@ import {
   type TrafficPath,
   toPathId,
 } from '../../../preflight/traffic/paths.ts';
-import { readTrafficObjects } from '../../../preflight/traffic/read.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { listObjectsAfterRelease } from './cluster-view.ts';
 import type { PlanningContext } from './planning.ts';

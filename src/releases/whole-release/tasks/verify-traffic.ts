@@ -14,6 +14,7 @@ import { getWorkloadPodTemplate, isRollingWorkloadKind } from '../../../base/kub
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { type Ms, ok, problem } from '../../../base/util/units.ts';
+import { readTrafficObjects } from '../../../preflight/read-traffic.ts';
 import { listRouteTypes } from '../../../preflight/traffic/backends.ts';
 import { describePathFault } from '../../../preflight/traffic/outage.ts';
 import {
@@ -24,7 +25,6 @@ import {
   toPathId,
   withUnreadyPodsAsFault,
 } from '../../../preflight/traffic/paths.ts';
-import { readTrafficObjects } from '../../../preflight/traffic/read.ts';
 import { buildCreateRequest, buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';

@@ -29,8 +29,9 @@ const buildNginxIngress = (
   namespace: string,
   host: string,
   annotations: Readonly<Record<string, string>>,
+  port = 80,
 ): KubeObject => {
-  const path = { path: '/', pathType: 'Prefix', backend: { service: { name: 'checkout', port: { number: 80 } } } };
+  const path = { path: '/', pathType: 'Prefix', backend: { service: { name: 'checkout', port: { number: port } } } };
   return buildForeignObject(
     'networking.k8s.io/v1',
     'Ingress',
@@ -71,6 +72,14 @@ const runKeelPolicyCase = (context: ClusterCaseContext): Promise<ClusterCaseOutc
 };
 
 /** These cases cover configuration for controllers that do not run on the stack. */
+const runWrongPortCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runRejectionCase(context, {
+    foreign: [buildNginxIngress(context.namespace, 'wrong-port.example', {}, 81)],
+    inputs: { route: 'ingress/checkout' },
+    reasonCode: 'service-not-found',
+    text: ['stable-unreachable', 'skip-analysis'],
+  });
+
 export const controllerCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
@@ -83,6 +92,12 @@ export const controllerCases: readonly ClusterCase[] = [
     name: 'canary-elsewhere',
     description: 'an ingress-nginx canary Ingress for the same host and path in another namespace',
     run: runCanaryIngressElsewhereCase,
+  },
+  {
+    check: 'stable-reachable',
+    name: 'wrong-port',
+    description: 'an Ingress to a port that the Service lacks',
+    run: runWrongPortCase,
   },
   { check: 'gitops', name: 'keel', description: 'a Keel policy on stable', run: runKeelPolicyCase },
 ];

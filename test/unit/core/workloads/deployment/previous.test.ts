@@ -225,12 +225,11 @@ describe('finding the previous version for `command: rollback`', () => {
     );
   });
 
-  test('suggests `kubectl rollout undo` if stable has no ready pods', () => {
+  test('rules out a canary if stable has no ready pods', () => {
     const unready = buildStableWithImage('app:2', 'info', { status: { readyReplicas: 0, availableReplicas: 0 } });
     const [health] = listRollbackErrors([unready, ...OBJECTS_WITH_HISTORY.slice(1)]);
 
     expect(health?.code).toBe('stable-not-healthy');
-    expect(health?.advice).toContain('kubectl -n shop rollout undo deployment/checkout');
   });
 });
 

@@ -137,11 +137,10 @@ describe('the state of stable', () => {
     );
   });
 
-  test('suggests `kubectl set image` if stable has no replicas', () => {
+  test('rules out a canary if stable has no replicas', () => {
     const [finding] = listFindings([buildHealthyDeployment({ replicas: 0 }), SERVICE]);
 
     expect(finding?.rule).toBe('stable-zero-replicas');
-    expect(finding?.advice).toContain('`kubectl -n shop set image deployment/checkout app=app:2`');
   });
 
   test("names the Deployment behind stable's Service, or its owner, if stable has no replicas", () => {

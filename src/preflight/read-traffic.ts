@@ -1,15 +1,16 @@
-import { createApiTimeout } from '../../base/calls/retry.ts';
-import { isSameKind, toObjectKey, toRefKey } from '../../base/kube/identity.ts';
-import { DEPLOYMENT, type KubeObject, POD, SERVICE } from '../../base/kube/objects.ts';
-import { createListRef, createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
-import { isRollingWorkloadKind } from '../../base/kube/workloads.ts';
-import type { Spec } from '../../base/model/spec.ts';
-import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
-import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
-import { discoverServedRouteKinds } from '../path-kinds.ts';
-import { listRouteTypes } from './backends.ts';
-import type { TrafficObjects } from './paths.ts';
+// Reads the objects that preflight/traffic/ follows.
+import { createApiTimeout } from '../base/calls/retry.ts';
+import { isSameKind, toObjectKey, toRefKey } from '../base/kube/identity.ts';
+import { DEPLOYMENT, type KubeObject, POD, SERVICE } from '../base/kube/objects.ts';
+import { createListRef, createObjectRef, type ObjectRef } from '../base/kube/refs.ts';
+import { isRollingWorkloadKind } from '../base/kube/workloads.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { CallResult, Cluster } from '../base/ports/cluster.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import { mapInBatches } from '../base/util/batches.ts';
+import { discoverServedRouteKinds } from './path-kinds.ts';
+import { listRouteTypes } from './traffic/backends.ts';
+import type { TrafficObjects } from './traffic/paths.ts';
 
 /** Lists the routes in the `route` input. A Role may allow reading them, but not listing their kind. */
 const listNamedRouteRefs = (route: Spec['route'], { namespace, routeKinds }: TrafficObjects): readonly ObjectRef[] =>
