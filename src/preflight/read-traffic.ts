@@ -1,4 +1,4 @@
-// Reads the objects that preflight/traffic/ follows.
+// Reads the objects that base/traffic/ follows.
 import { createApiTimeout } from '../base/calls/retry.ts';
 import { isSameKind, toObjectKey, toRefKey } from '../base/kube/identity.ts';
 import { DEPLOYMENT, type KubeObject, POD, SERVICE } from '../base/kube/objects.ts';
@@ -6,14 +6,19 @@ import { createListRef, createObjectRef, type ObjectRef } from '../base/kube/ref
 import { isRollingWorkloadKind } from '../base/kube/workloads.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
+import type { TrafficPathKind } from '../base/ports/rule.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import { listRouteTypes } from '../base/traffic/backends.ts';
+import type { TrafficObjects } from '../base/traffic/paths.ts';
 import { mapInBatches } from '../base/util/batches.ts';
 import { discoverServedRouteKinds } from './path-kinds.ts';
-import { listRouteTypes } from './traffic/backends.ts';
-import type { TrafficObjects } from './traffic/paths.ts';
 
 /** Lists the routes in the `route` input. A Role may allow reading them, but not listing their kind. */
-const listNamedRouteRefs = (route: Spec['route'], { namespace, routeKinds }: TrafficObjects): readonly ObjectRef[] =>
+const listNamedRouteRefs = (
+  route: Spec['route'],
+  namespace: string,
+  routeKinds: readonly TrafficPathKind[],
+): readonly ObjectRef[] =>
   (route?.kind === 'objects' ? route.routes : []).flatMap((named) =>
     routeKinds
       .filter(({ routePrefix }) => routePrefix === named.kind)
@@ -44,8 +49,7 @@ export const readTrafficObjects = async (
     else if (!routeTypes.includes(type)) return { kind: 'ok', value: null };
   }
 
-  const traffic = { namespace, routeKinds, objects };
-  for (const ref of [...listNamedRouteRefs(route, traffic), ...refs]) {
+  for (const ref of [...listNamedRouteRefs(route, namespace, routeKinds), ...refs]) {
     const isLocal = ref.namespace === namespace;
     const isOnPath = routeTypes.some((type) => isSameKind(type, ref)) || (isLocal && isRollingWorkloadKind(ref));
     const isListed = isLocal && lists.some(({ type, result }) => result.kind === 'ok' && isSameKind(type, ref));
@@ -54,5 +58,5 @@ export const readTrafficObjects = async (
     if (result.kind === 'ok') objects.push(result.value);
     else if (result.kind !== 'forbidden' && result.kind !== 'missing') return result;
   }
-  return { kind: 'ok', value: traffic };
+  return { kind: 'ok', value: { namespace, routeKinds, objects } };
 };

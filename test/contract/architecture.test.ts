@@ -18,13 +18,12 @@ const LAYERS: readonly (readonly string[])[] = [
   // These four folders refer to each other's types, and count as one.
   MODEL,
   ['base/ports', 'base/kubeconfig', 'base/kube/manifests'],
-  ['base/calls', 'core/analysis', 'core/workloads'],
+  ['base/calls', 'base/traffic', 'core/analysis', 'core/workloads'],
   ['base/stored'],
   ['core/rollout/machine'],
   ['core/rollout/reconciler'],
   ['core/rollout'],
   ['adapters/routers', 'adapters/watchdog', 'report'],
-  ['preflight/traffic'],
   ['preflight/rules', 'config'],
   ['config/migrate'],
   ['adapters/cluster', 'adapters/providers', 'adapters/github', 'adapters/notifiers', 'adapters/system'],
@@ -100,7 +99,7 @@ const PURE_FOLDERS = [
   ...[
     'base/kube/manifests',
     'preflight/rules',
-    'preflight/traffic',
+    'base/traffic',
     'config',
     'config/migrate',
     'releases/controllers/adapters',

@@ -146,6 +146,8 @@ export const observationSchema = z.object({
   progress: progressSchema.nullable(),
   /** True if the route's fields are as they were before the rollout. */
   isRouteRestored: z.boolean(),
+  /** Why no request reaches stable. Only the last poll of a promotion checks that. */
+  brokenPath: textSchema.exactOptional(),
   /** The status of stable's workload, or null if it does not exist. */
   stable: versionStatusSchema.nullable(),
   /** The status of the canary's workload, or null if it does not exist. */

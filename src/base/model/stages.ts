@@ -581,7 +581,7 @@ const STAGES = {
     logsAtDebugLevel: true,
     describe: () => "Removing this rollout's annotations",
   },
-  'verify-stable': { section: 'end', metricsMode: 'off', isCleanup: true },
+  'verify-stable': { section: 'end', metricsMode: 'off', readsPods: true, isCleanup: true },
 } satisfies Record<string, StageProperties>;
 
 export type StageName = keyof typeof STAGES;

@@ -1,8 +1,9 @@
 // Tells the errors that only rule out a canary from those that rule out the release.
 import { getNextStepForReason } from '../../base/findings/advice-by-reason.ts';
 import type { RuleId } from '../../base/findings/catalog/index.ts';
-import { type Finding, hasErrors } from '../../base/findings/finding.ts';
+import { createFinding, type Finding, hasErrors } from '../../base/findings/finding.ts';
 import { toSentence } from '../../base/findings/sentence.ts';
+import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { ReasonCode } from '../../base/model/reason.ts';
 import type { Spec } from '../../base/model/spec.ts';
 
@@ -51,6 +52,21 @@ export const mayGoWithoutCanary = ({ command, skipsAnalysis, steps, policy }: Sp
   if (policy.until !== null && policy.until.kind !== 'verdict') return false;
   if (skipsAnalysis) return true;
   return command === 'rollback' && policy.analysis !== 'required' && !steps.some(({ needsApproval }) => needsApproval);
+};
+
+/**
+ * These are the scheduler's and the quota's words for a full cluster (kubernetes, pkg/scheduler/framework/plugins, and
+ * apiserver, pkg/admission/plugin/resourcequota). Any other cause would keep stable's new pods from starting too.
+ */
+const NO_ROOM_ERROR = /Insufficient |Too many pods|anti-affinity|exceeded quota/;
+
+/** Returns an error if the cluster had no room for the canary's pods. A rolling update needs far fewer. */
+export const findLackOfRoom = (outcome: RunOutcome): Finding | null => {
+  if (outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return null;
+  const { reason, plan } = outcome.rollout;
+  if (reason?.code !== 'canary-not-ready' || !reason.isClusterFault || !NO_ROOM_ERROR.test(reason.text)) return null;
+  const where = `Deployment ${plan.target.canaryDeployment}`;
+  return createFinding('node-capacity', { where, message: reason.text, severity: 'error', code: reason.code });
 };
 
 /** Adds the way out to the first error. It precedes a snippet, which must end the advice. */

@@ -25,6 +25,8 @@ export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'openStat
   readonly files: WholeRelease;
   /** True if the CLI runs in a pod, where a deploy tool may repeat it unattended. */
   readonly isUnattended?: boolean;
+  /** Why an earlier attempt of this run could not place its canary. */
+  readonly canaryObstacle?: Finding;
   readonly listPastReleases?: (namespace: string, deployment: string) => Promise<readonly PastRelease[]>;
 }
 

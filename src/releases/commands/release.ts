@@ -32,6 +32,7 @@ import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
 import { withWorkflowChecks } from '../../preflight/workflows.ts';
 import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
 import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
+import { findLackOfRoom, mayGoWithoutCanary } from './canary-obstacles.ts';
 import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';
 import type { DirectReleasePlan } from './release-input.ts';
 import { type ReleaseInput, toPreflightInput } from './release-input.ts';
@@ -136,7 +137,13 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
     await releaseLock(input, 'delete');
     return toJobResult(toRejectedOutcome('lock-held', reservationProblem, subject));
   }
-  return startAndReconcileRollout(input, preflight, lock.token, recovery.warning);
+  const result = await startAndReconcileRollout(input, preflight, lock.token, recovery.warning);
+
+  // Pre-flight does not read the nodes, so only the canary's pods show that the cluster is full.
+  const canaryObstacle = findLackOfRoom(result.outcome);
+  const mayTryAgain = mayGoWithoutCanary(input.spec) && input.spec.workloadAdapter === undefined;
+  if (canaryObstacle === null || !mayTryAgain || input.cancelSignal.aborted) return result;
+  return attemptRelease({ ...input, canaryObstacle });
 };
 
 const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<RecoveryResult> => {
@@ -168,6 +175,7 @@ const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<Rec
 
 /** Runs the pre-flight checks of the Deployment, and of the workflows and Jobs in `checks`. */
 const runDeploymentPreflight = async (input: ReleaseInput, namespace: string): Promise<PreflightResult> => {
+  if (input.canaryObstacle !== undefined) return { kind: 'rejected', findings: [input.canaryObstacle] };
   const pendingResult = runPreflight(toPreflightInput(input, namespace));
   return validateAndPlanCheckJobs(input, await withWorkflowChecks(input, pendingResult));
 };

@@ -10,6 +10,7 @@ import {
   formatWarningText,
   reportTo,
 } from '../../base/findings/finding.ts';
+import { parseDeployment } from '../../base/kube/deployment.ts';
 import { DEPLOYMENT, NAMESPACE } from '../../base/kube/objects.ts';
 import { formatRoleYaml } from '../../base/kube/rbac.ts';
 import { createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
@@ -114,6 +115,7 @@ const buildTaskContextWithoutCanary = (
     createObjectRef(DEPLOYMENT, namespace, input.spec.deployment),
   rolloutId: input.rolloutId,
   readyTimeoutMs: input.spec.readyTimeoutMs,
+  pausedStables: planned.canaries.filter(({ stable }) => parseDeployment(stable).paused).map(({ ref }) => ref),
   rolloutPlan: null,
   run: input.run,
   memberPlans: [],

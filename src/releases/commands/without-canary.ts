@@ -91,14 +91,11 @@ const withStableImages = async (
   };
 };
 
-/** An update has no effect on a paused Deployment, and a GitOps tool would revert it. */
-const canUpdateStable = (
-  { stable, stableAfterRelease }: PlannedCanary,
-  { clusterOptions: { allow } }: Spec,
-): boolean => {
+/** A GitOps tool would revert the update. */
+const canUpdateStable = ({ stable }: PlannedCanary, { clusterOptions: { allow } }: Spec): boolean => {
   const tool = findManagingTool(stable, [['f:spec', 'f:template']])?.tool ?? 'helm';
   const allowsDrift = ['drift', 'gitops-owns-stable'].some((entry) => isListedInAllowInput(entry, allow));
-  return (tool === 'helm' || allowsDrift) && !parseDeployment(stableAfterRelease ?? stable).paused;
+  return tool === 'helm' || allowsDrift;
 };
 
 /** True for the revert of a stuck update, whose old pods still serve, and for an unchanged stable with 0 replicas. */
@@ -154,6 +151,9 @@ export const planWayOut = async (
   if (!canSkipErrors(release.warnings, spec)) return rejection;
   const isRevert = endsAtVerdict(spec) && (await bringsNoNewVersion(input, namespace, release));
   if (!isRevert && !mayGoWithoutCanary(spec)) return rejectionWithAdvice;
+  // Somebody paused it on purpose, so only an explicit input resumes it.
+  if (!isRevert && !spec.skipsAnalysis && canaries.some(({ stable }) => parseDeployment(stable).paused))
+    return rejectionWithAdvice;
 
   const planned = {
     ...release,

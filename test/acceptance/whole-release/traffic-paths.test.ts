@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import {
   BROKEN_PATHS,
+  buildConfigMapManifest,
   buildDeploymentManifest,
   buildManifest,
   buildRoutedService,
@@ -35,13 +36,15 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
     }),
   );
 
-  test('a target port that the pods do not declare is rejected, unless it is allowed', () =>
+  test('a target port that the pods do not declare is rejected, unless it is allowed or configured', () =>
     inTeam(options, async (team) => {
       const service = buildServiceManifest('web', { ports: [{ name: 'http', port: 80, targetPort: 8081 }] });
       const objects = [OLD, service, buildRouteManifest('web')];
 
       expectFinding(await team.deploy(objects), 'traffic-path-broken', 'error');
       expectEndedAs(await team.deploy(objects, { command: 'plan', allow: 'Service/web' }), 'planned');
+      const config = buildConfigMapManifest('settings', { LISTEN: ':8081' });
+      expectEndedAs(await team.deploy([...objects, config], { command: 'plan' }), 'planned');
     }));
 
   test('a rule for a Service that a later step creates gets only a warning', () =>
@@ -121,4 +124,15 @@ test('a chart that drops the Service of a route outside it is rejected', () =>
 test('a first release whose Service selects none of its pods is rejected', () =>
   inTeam({ tool: 'apply', installed: buildRoutedService('blog', '1'), inputs }, async (team) => {
     expectFinding(await team.deploy([NEW, ...BROKEN_PATHS.selector]), 'stable-unreachable', 'error');
+  }));
+
+test('an `image` release fails if another client breaks the target port during its clean-up', () =>
+  inTeam({ tool: 'apply', installed, inputs, hasOutage: true }, async (team) => {
+    const running = team.release({ image: 'registry.example/web:2', 'skip-analysis': 'true' });
+    await team.until('the promotion', () => team.readTags('web')[0] === '2');
+    await team.until('the clean-up', () => !JSON.stringify(team.object('HTTPRoute', 'web').spec).includes('canary'));
+    team.cluster.apply([buildServiceManifest('web', { ports: [{ name: 'http', port: 80, targetPort: 'htp' }] })]);
+
+    expect((await running).result).toMatchObject({ status: 'halted', reasonCode: 'release-incomplete' });
+    expectTeamCleanedUp(team);
   }));

@@ -7,11 +7,20 @@ import {
   buildDeploymentManifest,
   buildManifest,
   buildRoutedService,
+  buildServiceManifest,
 } from '../../sandbox/manifests.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { buildNumberedRun, waitMs } from '../harness/lifecycle.ts';
 import { expectEndedAs } from '../harness/rollout-control.ts';
-import { editObject, expectTeamCleanedUp, expectUsersServed, inTeam, TEAM_TOOLS, type Team } from '../harness/team.ts';
+import {
+  editObject,
+  expectTeamCleanedUp,
+  expectUsersServed,
+  inTeam,
+  listObjectNames,
+  TEAM_TOOLS,
+  type Team,
+} from '../harness/team.ts';
 
 const installed = buildRoutedService('web', '1');
 const inputs = { deployment: 'web' };
@@ -142,6 +151,43 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
   });
 });
 
+describe.each([...TEAM_TOOLS, 'image'] as const)('after a release with `%s`', (via) => {
+  const options = { tool: via === 'image' ? 'apply' : via, installed, inputs } as const;
+  const release = (team: Team, tag: string, more = {}) =>
+    via === 'image'
+      ? team.release({ image: `registry.example/web:${tag}`, ...more })
+      : team.deploy(buildRoutedService('web', tag), more);
+
+  test('a rollback and a hotfix need room for only one more pod', () =>
+    inTeam(options, async (team) => {
+      expectEndedAs(await release(team, '2'), 'promoted');
+      team.cluster.context.pace.maxPods = listObjectNames(team, 'v1', 'Pod').length + 1;
+
+      const rollback = await team.release({ ...buildRollbackInputs(team), ...FAST });
+      expect(rollback.result).toMatchObject({ status: 'promoted', notAnalysedCause: 'no-canary' });
+      expect(team.readTags('web')).toEqual(['1']);
+
+      expectEndedAs(await release(team, '3'), 'rolled-back');
+      expectEndedAs(await release(team, '3', FAST), 'promoted');
+      expect(team.readTags('web')).toEqual(['3']);
+      expectTeamCleanedUp(team);
+    }));
+
+  test('only a fast rollback resumes a paused stable', () =>
+    inTeam(options, async (team) => {
+      expectEndedAs(await release(team, '2'), 'promoted');
+      editObject(team, team.object('Deployment', 'web'), (web) => Object.assign(web.spec as object, { paused: true }));
+
+      expectFinding(await team.release(buildRollbackInputs(team)), 'stable-paused', 'error');
+      expectEndedAs(await team.release({ ...buildRollbackInputs(team), ...FAST }), 'promoted');
+
+      await waitMs(10_000);
+      expect(new Set(JSON.stringify(team.cluster.list('v1', 'Pod', 'shop')).match(/web:\d/g))).toEqual(
+        new Set(['web:1']),
+      );
+    }));
+});
+
 describe('with `image`', () => {
   const options = { tool: 'apply', installed, inputs } as const;
 
@@ -192,6 +238,14 @@ describe('with `image`', () => {
       expectEndedAs(await team.release({ image: 'registry.example/web:3', ...FAST }), 'passed');
 
       expect(team.readTags('web')).toEqual(['2-crash']);
+    }));
+
+  test('a rollback of only the pods points out a target port that they do not declare', () =>
+    inTeam({ ...options, hasOutage: true }, async (team) => {
+      await setImageByHand(team, '2');
+      team.cluster.apply([buildServiceManifest('web', { ports: [{ name: 'http', port: 80, targetPort: 8081 }] })]);
+
+      expectFinding(await team.release({ command: 'rollback', ...FAST }), 'stable-unreachable', 'warning', '8081');
     }));
 
   test('a rollback that cannot end an outage restores the pods and fails, also when it is re-run', () =>

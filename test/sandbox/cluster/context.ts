@@ -24,6 +24,8 @@ export interface ClusterPace {
   controllersAreFrozen: boolean;
   /** The number of nodes that new pods are spread over. */
   nodes: number;
+  /** The number of pods that the nodes can run in a namespace. Further pods are unschedulable. */
+  maxPods: number | null;
 }
 
 export interface ClusterContext {
@@ -62,6 +64,7 @@ export const DEFAULT_PACE: Readonly<ClusterPace> = {
   gatewayIsFrozen: false,
   controllersAreFrozen: false,
   nodes: 1,
+  maxPods: null,
 };
 
 export const scheduleAfter = (context: ClusterContext, ms: number, action: () => void): void => {

@@ -4,7 +4,7 @@ import type { ClusterContext } from './context.ts';
 import { formatCurrentTimestamp, PODS, scheduleAfter } from './context.ts';
 import type { Condition, Container, Json, KubeObject, PodTemplate } from './objects.ts';
 import { asJson, viewSpec, viewStatus } from './objects.ts';
-import { deleteStoredObject, findStoredObject, updateStoredObject } from './store.ts';
+import { deleteStoredObject, findStoredObject, listStoredObjects, updateStoredObject } from './store.ts';
 
 export interface PodStatus {
   phase: string;
@@ -135,6 +135,18 @@ const updatePodStatus = (context: ClusterContext, pod: KubeObject, status: Json)
 const FIRST_PULL_BACK_OFF_MS = 10_000;
 const MAX_PULL_BACK_OFF_MS = 300_000;
 
+const hasRoomForPod = ({ store, pace: { maxPods } }: ClusterContext, { metadata }: KubeObject): boolean =>
+  maxPods === null ||
+  listStoredObjects(store, PODS, metadata.namespace ?? '').filter((pod) => viewStatus<PodStatus>(pod).podIP).length <
+    maxPods;
+
+const UNSCHEDULABLE = {
+  type: 'PodScheduled',
+  status: 'False',
+  reason: 'Unschedulable',
+  message: '0/1 nodes are available: 1 Too many pods.',
+};
+
 /** Starts a scheduled pod. It is in ContainerCreating until its start delay has passed. */
 export const startPod = (
   context: ClusterContext,
@@ -142,6 +154,11 @@ export const startPod = (
   images: NodeImages,
   pod: KubeObject,
 ): void => {
+  if (!hasRoomForPod(context, pod)) {
+    updatePodStatus(context, pod, { phase: 'Pending', conditions: [UNSCHEDULABLE] });
+    scheduleAfter(context, 1_000, () => findCurrentPod(context, pod) && startPod(context, addresses, images, pod));
+    return;
+  }
   const ip = formatPodIp(addresses.next);
   addresses.next += 1;
   const { startDelayMs } = getCombinedPodBehaviour(pod);

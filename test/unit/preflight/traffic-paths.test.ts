@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { routers } from '../../../src/adapters/routers/index.ts';
 import type { KubeObject } from '../../../src/base/kube/objects.ts';
+import { followTrafficPaths, isRoutedPath } from '../../../src/base/traffic/paths.ts';
 import { selectServedRouteKinds } from '../../../src/preflight/path-kinds.ts';
-import { followTrafficPaths, isRoutedPath } from '../../../src/preflight/traffic/paths.ts';
 import { buildDeploymentManifest, buildManifest, buildServiceManifest } from '../../sandbox/manifests.ts';
 
 const routeKinds = selectServedRouteKinds(routers, null);

@@ -26,6 +26,7 @@ import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { findDriftedCanaryImage, findDriftedStableImage } from '../machine/tag-drift.ts';
+import { describeBrokenPathToStable } from './broken-path.ts';
 import { findWhoChangedRoute } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
 import { listRouterCreatedRefs } from './router-objects.ts';
@@ -80,8 +81,11 @@ export const buildClusterPollResult = (
   const failure = findStartFailureReason(deployment, workload.listPods(cache, target, 'canary'), warnings);
   const missingPodsSince = findMissingPods(rollout.observation?.progress)?.since;
   const wait = { now: polledAt, timeoutMs: rollout.plan.timings.readyTimeoutMs, warnings, missingPodsSince };
+  const brokenPath =
+    rollout.stage.name === 'verify-stable' ? describeBrokenPathToStable(adapters, rollout, cache) : null;
   return {
     polledAt,
+    ...(brokenPath !== null && { brokenPath }),
     ...(poll.pollDepth === 'pods' && {
       podHealth: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
       canaryPods: workload.listPods(cache, target, 'canary').filter(mayPodBeRunning).length,

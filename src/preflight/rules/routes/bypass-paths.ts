@@ -10,9 +10,9 @@ import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../../base
 import { AUTONEG_KEY_PREFIXES } from '../../../base/kube/tracking.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
+import { INGRESS, listIngressBackends, listRouteTypes } from '../../../base/traffic/backends.ts';
 import { findVersionDeployment } from '../../../core/workloads/pods.ts';
 import { getPodLabelsByVersion } from '../../../core/workloads/policies.ts';
-import { INGRESS, listIngressBackends, listRouteTypes } from '../../traffic/backends.ts';
 import { buildOptionalListPermission, type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { checkCanaryIngressesInOtherNamespaces, listClusterWideIngressReads } from './canary-ingresses.ts';
 

@@ -11,21 +11,24 @@ import { declaresContainerPort } from '../../../base/kube/service-ports.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
-import { ok, problem } from '../../../base/util/units.ts';
-import { readTrafficObjects } from '../../../preflight/read-traffic.ts';
-import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
-import { listRouteTypes } from '../../../preflight/traffic/backends.ts';
-import { aboutBrokenPath, listNamedOutages } from '../../../preflight/traffic/outage.ts';
+import { listRouteTypes } from '../../../base/traffic/backends.ts';
+import { aboutBrokenPath, listNamedOutages } from '../../../base/traffic/outage.ts';
 import {
+  describeUnmentionedTargetPort,
   followTrafficPaths,
   hasOnlyUnreadyPods,
+  hasUnmentionedTargetPort,
   isPathWorking,
   isRoutedPath,
+  mentionsPort,
   reachesDeployment,
   type TrafficObjects,
   type TrafficPath,
   toPathId,
-} from '../../../preflight/traffic/paths.ts';
+} from '../../../base/traffic/paths.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { readTrafficObjects } from '../../../preflight/read-traffic.ts';
+import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { listObjectsAfterRelease } from './cluster-view.ts';
 import type { PlanningContext } from './planning.ts';
@@ -38,17 +41,13 @@ const hasSameEntry = (a: TrafficPath, b: TrafficPath): boolean => toObjectKey(a.
 const findSamePath = (paths: readonly TrafficPath[], path: TrafficPath): TrafficPath | undefined =>
   paths.find((other) => toPathId(other) === toPathId(path));
 
-/**
- * A container need not declare its ports. So a new number counts as a fault only if the pods still declare the one that
- * works today, and mention the new one nowhere.
- */
-const withUnusedPortAsFault = (path: TrafficPath, today: TrafficPath | undefined): TrafficPath => {
-  const { targetPort, pods, backend } = path;
-  const oldPort = today?.targetPort;
-  if (typeof targetPort !== 'number' || oldPort === undefined || oldPort === targetPort) return path;
-  const mention = new RegExp(`\\b${targetPort}\\b`);
-  if (pods.some(({ spec }) => !declaresContainerPort(spec, oldPort) || mention.test(JSON.stringify(spec)))) return path;
-  return { ...path, fault: `Service ${backend.name} has the target port ${targetPort}, which its pods do not declare` };
+/** A new port number counts as a fault only if the pods still declare the old one, and no config mentions the new one. */
+const withUnusedPortAsFault = (path: TrafficPath, today: TrafficPath | undefined, config: unknown): TrafficPath => {
+  const { targetPort = '', pods } = path;
+  const oldPort = today?.targetPort ?? targetPort;
+  if (oldPort === targetPort || !hasUnmentionedTargetPort(path) || mentionsPort(config, targetPort)) return path;
+  if (!pods.every(({ spec }) => declaresContainerPort(spec, oldPort))) return path;
+  return { ...path, fault: describeUnmentionedTargetPort(path) };
 };
 
 /** True if the path works today, or if it takes the place of one that does. */
@@ -105,7 +104,10 @@ export const planTrafficCheck = async (
   const planned = listObjectsAfterRelease(release);
   const objects = withObjectsReplaced(live.objects, planned);
   const today = followTrafficPaths(live);
-  const after = followTrafficPaths(live, objects).map((path) => withUnusedPortAsFault(path, findSamePath(today, path)));
+  const config = items.filter(({ ref }) => ref.kind === 'ConfigMap').map(({ afterRelease }) => afterRelease['data']);
+  const after = followTrafficPaths(live, objects).map((path) =>
+    withUnusedPortAsFault(path, findSamePath(today, path), config),
+  );
 
   // A chart often keeps the Service of a component that is turned off.
   const losesItsWorkload = (path: TrafficPath): boolean =>

@@ -22,7 +22,7 @@ import { formatObjectName } from '../plan/compare.ts';
 import { buildHandOverTask } from './hand-over.ts';
 import { buildAwaitReadyTask } from './readiness.ts';
 import type { Task, TaskResult } from './result.ts';
-import { type TaskContext, writeWithRetry } from './task.ts';
+import { buildTaskKey, type TaskContext, writeWithRetry } from './task.ts';
 import { listVerifyTrafficTasks } from './verify-traffic.ts';
 
 /** Lists the ReplicaSets of an update that is stuck. They never served, so no rollback may return to them. */
@@ -59,8 +59,19 @@ const writePodTemplate = (context: TaskContext, template: UnknownRecord): Promis
   return writeWithRetry(context, stable, buildRequest, `Updated ${formatObjectName(stable)}`);
 };
 
+export const listResumeTasks = (context: TaskContext): readonly Task[] =>
+  (context.pausedStables ?? []).map((ref) => {
+    const buildRequest = (live: KubeObject | null): WriteRequest | null =>
+      live && buildMergePatchRequest(ref, live, withSpecFields(live, { paused: false }));
+    return {
+      key: buildTaskKey('resume', ref),
+      run: () => writeWithRetry(context, ref, buildRequest, `Resumed ${formatObjectName(ref)}`),
+    };
+  });
+
 export const listPodTemplateTasks = (context: TaskContext, template: UnknownRecord): readonly Task[] => [
   { key: 'pod-template', run: () => writePodTemplate(context, template) },
+  ...listResumeTasks(context),
   buildHandOverTask(context, 'clean-up'),
   buildAwaitReadyTask(context, context.stable, 'release-incomplete'),
   ...listVerifyTrafficTasks(context),

@@ -46,6 +46,7 @@ import {
 } from './migrations.ts';
 import { buildApplyChangeTask } from './objects.ts';
 import { listLeaveToOtherToolTasks } from './other-tool.ts';
+import { listResumeTasks } from './pod-template.ts';
 import { buildAwaitReadyTask } from './readiness.ts';
 import { listUndoEarlyWritesTasks } from './rejection.ts';
 import {
@@ -240,6 +241,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: WholeRelease
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
+    ...listResumeTasks(context),
     ...listWorkloadsToAwait(awaitedChanges).map((ref) => buildAwaitReadyTask(context, ref, 'release-incomplete')),
     ...listChangesInPhases(context, 'last')
       .filter(isAppliedByAction)

@@ -19,6 +19,8 @@ export interface TaskContext {
   /** True while the early writes are undone after a canary that has passed, with `until: verdict`. */
   readonly hasPassed?: boolean;
   readonly readyTimeoutMs: Ms;
+  /** The paused Deployments that a fast rollback or a hotfix resumes, once they have its version. */
+  readonly pausedStables?: readonly ObjectRef[];
   /** The rollout's plan, or null for a release without a canary. */
   readonly rolloutPlan: Plan | null;
   /** The workflow run that started the release. */

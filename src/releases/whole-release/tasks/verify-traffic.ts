@@ -13,10 +13,8 @@ import {
 import { getWorkloadPodTemplate, isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
-import { type Ms, ok, problem } from '../../../base/util/units.ts';
-import { readTrafficObjects } from '../../../preflight/read-traffic.ts';
-import { listRouteTypes } from '../../../preflight/traffic/backends.ts';
-import { describePathFault } from '../../../preflight/traffic/outage.ts';
+import { listRouteTypes } from '../../../base/traffic/backends.ts';
+import { describePathFault } from '../../../base/traffic/outage.ts';
 import {
   followTrafficPaths,
   hasOnlyUnreadyPods,
@@ -24,7 +22,9 @@ import {
   type TrafficPath,
   toPathId,
   withUnreadyPodsAsFault,
-} from '../../../preflight/traffic/paths.ts';
+} from '../../../base/traffic/paths.ts';
+import { type Ms, ok, problem } from '../../../base/util/units.ts';
+import { readTrafficObjects } from '../../../preflight/read-traffic.ts';
 import { buildCreateRequest, buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';

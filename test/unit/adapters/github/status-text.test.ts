@@ -12,6 +12,22 @@ const classifyStatusDescription = (description: string): string => {
   return isRollingBackOrNoOpDescription(text) ? 'interim' : parseFailedStatus(text);
 };
 
+test('a commit status that is cut to 140 characters still says that nothing was analysed', () => {
+  const description = formatCommitStatusDescription(
+    {
+      kind: 'unchanged',
+      reason: { code: 'already-running', text: `Stable already runs ${'long '.repeat(30)}`, metric: null },
+      subject: { namespace: 'shop', deployment: 'c'.repeat(63), images: [] },
+      findings: [],
+      noCanaryCause: 'already-deployed',
+    },
+    0,
+  );
+
+  expect(description.length).toBeLessThanOrEqual(140);
+  expect(description).toContain('… · not analysed');
+});
+
 describe('parsing of commit status descriptions', () => {
   test.each([
     ['checkout: 1.4.2 rolled back at 20 % after 2 min 58 s: too many failed requests (errors)', 'rolled-back'],

@@ -28,9 +28,14 @@ const describeStableMismatch = (rollout: Rollout): string | null => {
   return `${text}. It runs ${stable.images.map(({ image }) => image).join(', ')}`;
 };
 
+const findIncompleteReleaseReason = ({ wholeRelease, observation }: Rollout): Reason | null => {
+  const text = observation?.brokenPath;
+  return text === undefined ? (wholeRelease?.failure ?? null) : { code: 'release-incomplete', text, metric: null };
+};
+
 /** Returns why a promotion that has passed all its stages is no success, or null if it is one. */
 export const findFailureAfterPromotion = (rollout: Rollout): Reason | null => {
-  const taskFailure = rollout.wholeRelease?.failure ?? null;
+  const taskFailure = findIncompleteReleaseReason(rollout);
   const mismatch = describeStableMismatch(rollout);
   if (mismatch === null) return taskFailure;
   const text = taskFailure === null ? mismatch : `${mismatch}. ${taskFailure.text}`;
@@ -46,10 +51,10 @@ export const wasStableChangedAfterPromotion = ({ stage, reason }: Rollout): bool
  * rollout cannot be reopened, so the next run starts from scratch.
  */
 export const hasHaltedAfterCleanup = (rollout: Rollout): boolean => {
-  const { phase, stage, reason, wholeRelease } = rollout;
+  const { phase, stage, reason } = rollout;
   if (phase !== 'halted') return false;
   if (wasStableChangedAfterPromotion(rollout)) return true;
   // Earlier releases of the action ended in `unclaim`.
   const isAtEnd = stage.name === 'unclaim' || (stage.name === 'verify-stable' && reason?.code === 'release-incomplete');
-  return isAtEnd && wholeRelease?.failure !== undefined;
+  return isAtEnd && findIncompleteReleaseReason(rollout) !== null;
 };

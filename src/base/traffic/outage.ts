@@ -1,12 +1,12 @@
 // Finds out whether any request can reach a Deployment.
 
-import type { FindingDetails } from '../../base/findings/finding.ts';
-import { parseDeployment } from '../../base/kube/deployment.ts';
-import { isSameKind } from '../../base/kube/identity.ts';
-import { DEPLOYMENT, type KubeObject } from '../../base/kube/objects.ts';
-import { getServiceSelector, matchesLabelSelector } from '../../base/kube/selecting.ts';
-import { listNamedDeployments } from '../../base/model/group.ts';
-import type { Spec } from '../../base/model/spec.ts';
+import type { FindingDetails } from '../findings/finding.ts';
+import { parseDeployment } from '../kube/deployment.ts';
+import { isSameKind } from '../kube/identity.ts';
+import { DEPLOYMENT, type KubeObject } from '../kube/objects.ts';
+import { getServiceSelector, matchesLabelSelector } from '../kube/selecting.ts';
+import { listNamedDeployments } from '../model/group.ts';
+import type { Spec } from '../model/spec.ts';
 import { formatPathEntry, isRoutedPath, reachesDeployment, type TrafficPath } from './paths.ts';
 
 /** A Service that selects no pod is taken for the Deployment's if it has its name or its selector labels. */

@@ -1,21 +1,21 @@
 // Follows the paths that requests take: from a route to a Service, its port and its pods.
 
-import { asBuiltInKind, type ServicePort } from '../../base/kube/built-in.ts';
-import { isSameKind } from '../../base/kube/identity.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../base/kube/managed.ts';
-import { DEPLOYMENT, type KubeObject, SERVICE } from '../../base/kube/objects.ts';
-import { getServiceSelector, matchesLabelSelector, toLabelSelectorQuery } from '../../base/kube/selecting.ts';
-import type { ServiceBackend } from '../../base/kube/service-host.ts';
-import { declaresContainerPort, getServicePorts, isMetricsPort } from '../../base/kube/service-ports.ts';
-import { toSanitizedLine } from '../../base/kube/untrusted-text.ts';
-import type { TrafficPathKind } from '../../base/ports/rule.ts';
-import { INGRESS, listRouteBackends, listRouteTypes } from './backends.ts';
+import { asBuiltInKind, type ServicePort } from '../kube/built-in.ts';
+import { isSameKind } from '../kube/identity.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../kube/managed.ts';
+import { DEPLOYMENT, type KubeObject, SERVICE } from '../kube/objects.ts';
+import { listContainersAndSidecars } from '../kube/pods.ts';
+import { getServiceSelector, matchesLabelSelector, toLabelSelectorQuery } from '../kube/selecting.ts';
+import type { ServiceBackend } from '../kube/service-host.ts';
+import { declaresContainerPort, getServicePorts, isMetricsPort } from '../kube/service-ports.ts';
+import { toSanitizedLine } from '../kube/untrusted-text.ts';
+import { INGRESS, listRouteBackends, listRouteTypes, type RouteReader } from './backends.ts';
 import { type ExpectedPod, listExpectedPods } from './endpoints.ts';
 
 /** The routes, Services, workloads and pods of a namespace. */
 export interface TrafficObjects {
   readonly namespace: string;
-  readonly routeKinds: readonly TrafficPathKind[];
+  readonly routeKinds: readonly RouteReader[];
   readonly objects: readonly KubeObject[];
 }
 
@@ -42,6 +42,19 @@ export const hasOnlyUnreadyPods = (path: TrafficPath): boolean =>
 
 export const withUnreadyPodsAsFault = (path: TrafficPath): TrafficPath =>
   hasOnlyUnreadyPods(path) ? { ...path, fault: `Service ${path.backend.name} has no ready pod` } : path;
+
+/** A container need not declare its ports, so this alone proves no fault. */
+export const hasUnmentionedTargetPort = ({ targetPort, pods }: TrafficPath): boolean =>
+  typeof targetPort === 'number' &&
+  pods.every(
+    ({ spec }) => listContainersAndSidecars(spec).some(({ ports }) => ports?.length) && !mentionsPort(spec, targetPort),
+  );
+
+export const mentionsPort = (value: unknown, port: number | string): boolean =>
+  JSON.stringify(value).split(/\D+/).includes(String(port));
+
+export const describeUnmentionedTargetPort = ({ backend, targetPort }: TrafficPath): string =>
+  `Service ${backend.name} has the target port ${targetPort}, which its pods do not declare`;
 
 export const reachesDeployment = ({ pods }: TrafficPath, name: string): boolean =>
   pods.some(({ owner }) => owner.kind === DEPLOYMENT.kind && owner.metadata.name === name);

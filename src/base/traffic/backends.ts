@@ -1,14 +1,16 @@
 // Finds the Services to which a route of any kind sends requests.
-import { asBuiltInKind } from '../../base/kube/built-in.ts';
-import { isSameKind } from '../../base/kube/identity.ts';
-import type { KubeObject } from '../../base/kube/objects.ts';
-import type { ResourceKind } from '../../base/kube/refs.ts';
-import type { ServiceBackend, ServiceHost } from '../../base/kube/service-host.ts';
-import type { TrafficPathKind } from '../../base/ports/rule.ts';
+import { asBuiltInKind } from '../kube/built-in.ts';
+import { isSameKind } from '../kube/identity.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import type { ResourceKind } from '../kube/refs.ts';
+import type { ServiceBackend, ServiceHost } from '../kube/service-host.ts';
+import type { TrafficPathKind } from '../ports/rule.ts';
 
 export const INGRESS: ResourceKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 
-export const listRouteTypes = (routeKinds: readonly TrafficPathKind[]): readonly ResourceKind[] => [
+export type RouteReader = Pick<TrafficPathKind, 'type' | 'routesToService' | 'listBackends'>;
+
+export const listRouteTypes = (routeKinds: readonly RouteReader[]): readonly ResourceKind[] => [
   ...new Map(
     [INGRESS, ...routeKinds.map(({ type }) => type)].map((type) => [`${type.apiVersion}/${type.plural}`, type]),
   ).values(),
@@ -30,7 +32,7 @@ const ALB_ACTION_PORT = 'use-annotation';
 /** A route that names its Services indirectly, as through an upstream, is asked about each of `knownServices`. */
 export const listRouteBackends = (
   route: KubeObject,
-  routeKinds: readonly TrafficPathKind[],
+  routeKinds: readonly RouteReader[],
   knownServices: readonly ServiceHost[],
 ): readonly ServiceBackend[] => {
   const kinds = routeKinds.filter(({ type }) => isSameKind(type, route));

@@ -1,13 +1,13 @@
 // Predicts the pods that a Service can select once every workload has rolled out.
 
-import type { PodSpec } from '../../base/kube/built-in.ts';
-import { isReadyConditionTrue } from '../../base/kube/conditions.ts';
-import { isSameKind, toObjectKey } from '../../base/kube/identity.ts';
-import { type KubeObject, POD } from '../../base/kube/objects.ts';
-import { getPodSpec, hasPodFinished, listContainersAndSidecars } from '../../base/kube/pods.ts';
-import { asStringMap, type Labels, matchesLabelSelector, parseKubeLabelSelector } from '../../base/kube/selecting.ts';
-import { getWorkloadPodTemplate, isRollingWorkloadKind } from '../../base/kube/workloads.ts';
-import { asRecord } from '../../base/util/shape.ts';
+import type { PodSpec } from '../kube/built-in.ts';
+import { isReadyConditionTrue } from '../kube/conditions.ts';
+import { isSameKind, toObjectKey } from '../kube/identity.ts';
+import { type KubeObject, POD } from '../kube/objects.ts';
+import { getPodSpec, hasPodFinished, listContainersAndSidecars } from '../kube/pods.ts';
+import { asStringMap, type Labels, matchesLabelSelector, parseKubeLabelSelector } from '../kube/selecting.ts';
+import { getWorkloadPodTemplate, isRollingWorkloadKind } from '../kube/workloads.ts';
+import { asRecord } from '../util/shape.ts';
 
 export interface ExpectedPod {
   /** The pod's workload, or the pod itself if that is not known. */
