@@ -199,7 +199,13 @@ const onRouteChanged = (context: ClusterContext, plane: DataPlane, resource: Api
   scheduleAfter(context, context.pace.routeApplyDelayMs, () => {
     if (context.pace.gatewayIsFrozen)
       scheduleWhenUnfrozen(context, `apply ${key}`, 50, () => applyRouteToDataPlane(context, plane, resource, route));
-    else applyRouteToDataPlane(context, plane, resource, route);
+    else {
+      applyRouteToDataPlane(context, plane, resource, route);
+      // The route is applied as it is by now, so a later change must not overtake the Services that came with it.
+      const { namespace = '', name, generation } = route.metadata;
+      if (findStoredObject(context.store, resource, namespace, name)?.metadata.generation !== generation)
+        refreshEndpoints(context, plane, namespace);
+    }
   });
 };
 
