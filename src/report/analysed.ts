@@ -51,7 +51,9 @@ const listUnanalysedDeployments = (outcome: RunOutcome): readonly string[] => {
 
 /** Says which changed pods a green run lets through without analysis, or why. Returns null if it lets none through. */
 export const describeMissingAnalysis = (subject: ReportSubject): string | null => {
-  if (subject.kind === 'running' || !letsVersionThrough(subject)) return null;
+  // The last progress report of a rollout already has its end, and a chat message is not edited after it.
+  if (subject.kind === 'running') return describeMissingAnalysis({ kind: 'finished', rollout: subject.rollout });
+  if (!letsVersionThrough(subject)) return null;
   const names = listUnanalysedDeployments(subject);
   if (names.length > 0) return `not analysed: ${formatTruncatedNameList(names)}`;
   const cause = findWhyRunWasNotAnalysed(subject);

@@ -48,5 +48,5 @@ export const formatSkippedStepsSuffix = (rollout: Rollout): string => {
 
 export const formatOutOfServiceSuffix = (plan: PlannedWholeRelease | undefined): string => {
   const text = describeOutOfService(plan);
-  return text === null ? '' : ` · ⚠️ with this release, ${text}`;
+  return text === null ? '' : ` · ⚠️ after this release, ${text}`;
 };

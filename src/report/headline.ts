@@ -52,6 +52,7 @@ import {
   type ReportSubject,
   wasRolloutAborted,
 } from './subject.ts';
+import { formatTrafficWarningSuffix } from './traffic-warnings.ts';
 import {
   formatOldAndNewVersion,
   formatRollbackTarget,
@@ -96,7 +97,7 @@ const describeOutcome = (subject: ReportSubject, now: Ms, cluster: string | null
       return inlineText`${buildPlanHeadline({ ...subject, details })}${formatOutOfServiceSuffix(details.plan.target.wholeRelease)}${formatOtherMembersSuffix(details)}`;
     }
     case 'first-release':
-      return inlineText`${buildFirstReleaseHeadline(subject, now, cluster)}${formatOutOfServiceSuffix(subject.wholeRelease)}`;
+      return inlineText`${buildFirstReleaseHeadline(subject, now, cluster)}${formatOutOfServiceSuffix(subject.wholeRelease)}${formatTrafficWarningSuffix(subject)}`;
     case 'accepted':
       return buildControlCommandHeadline(subject, now, cluster);
     case 'rejected':
@@ -236,7 +237,9 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
   const isAnalysed = findWhyNotAnalysed(rollout) === null;
-  const outOfService = formatOutOfServiceSuffix(rollout.plan.target.wholeRelease);
+  const outOfService =
+    formatOutOfServiceSuffix(rollout.plan.target.wholeRelease) +
+    formatTrafficWarningSuffix({ kind: 'finished', rollout });
   const caveats = inlineText`${formatSkippedStepsSuffix(rollout)}${outOfService}${isAnalysed ? formatLogsOnlySuffix(rollout) : ''}${formatConcernsSuffix(listMembers(rollout))}`;
   switch (rollout.phase) {
     case 'promoted':

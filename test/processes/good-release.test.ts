@@ -71,6 +71,8 @@ describe('a good release', () => {
       status: 'promoted',
       reasonCode: 'completed',
       reason: 'The new version serves all traffic',
+      analysed: true,
+      notAnalysedCause: null,
       rollout: {
         id: expect.stringMatching(/^[0-9a-f]{24}$/),
         namespace: 'shop',

@@ -1,7 +1,7 @@
 import type { Finding } from './finding.ts';
 
 /** A finding as it is saved in the rollout state. If `severity` is unset, it is a warning. */
-type SavedFinding = Record<'rule' | 'where' | 'message', string> & { readonly severity?: 'note' };
+export type SavedFinding = Record<'rule' | 'where' | 'message', string> & { readonly severity?: 'note' };
 
 /** Reduces pre-flight warnings and notes to the fields that a rollout saves for the `result` output and the report. */
 export const toSavedFindings = (findings: readonly Finding[]): readonly SavedFinding[] =>

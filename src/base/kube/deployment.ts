@@ -1,7 +1,9 @@
 // Reads a Deployment into the fields that a rollout needs.
 
 import { asCount, asRecord, asRecordArray, asString, type UnknownRecord } from '../util/shape.ts';
+import type { Ms } from '../util/units.ts';
 import { asBuiltInKind, type BuiltIn } from './built-in.ts';
+import { findStatusCondition } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
 import { listObjectItems } from './pods.ts';
 import { asStringMap, type LabelSelector, parseKubeLabelSelector } from './selecting.ts';
@@ -144,3 +146,20 @@ export const hasReadyReplicas = (workload: KubeObject): boolean => parseDeployme
 /** Returns a ReplicaSet's revision number, or 0 if the annotation is missing. */
 export const getReplicaSetRevision = ({ metadata }: KubeObject): number =>
   Number(metadata.annotations?.['deployment.kubernetes.io/revision'] ?? 0) || 0;
+
+/**
+ * Returns when the last update had all its pods available, or null if it never had. A later outage does not change that.
+ * https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#complete-deployment
+ */
+export const findUpdateCompletionTime = (deployment: KubeObject): Ms | null => {
+  const { reason, lastUpdateTime } = findStatusCondition(deployment['status'], 'Progressing') ?? {};
+  return reason === 'NewReplicaSetAvailable' ? Date.parse(String(lastUpdateTime)) : null;
+};
+
+/** True if the last update has begun, but never had all its pods available. */
+export const isUpdateUnfinished = (deployment: KubeObject): boolean => {
+  const { reason } = findStatusCondition(deployment['status'], 'Progressing') ?? {};
+  return ['NewReplicaSetCreated', 'FoundNewReplicaSet', 'ReplicaSetUpdated', 'ProgressDeadlineExceeded'].includes(
+    String(reason),
+  );
+};

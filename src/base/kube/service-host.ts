@@ -48,6 +48,8 @@ export const specMentionsService = (object: KubeObject, { namespace, name }: Ser
 /** The Service to which a route sends requests. The port is a number or a name, or null if the route names none. */
 export interface ServiceBackend extends ServiceHost {
   readonly port: number | string | null;
+  /** Identifies the route's rule by the requests that it matches. */
+  readonly matchKey?: string;
 }
 
 export const toServiceBackend = (

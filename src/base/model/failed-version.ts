@@ -12,6 +12,7 @@ export interface PastRelease {
   readonly images: readonly string[];
   readonly status: string;
   readonly reason: string;
+  readonly startedAt: string;
   readonly finishedAt: string;
   readonly failedVersionHash?: string;
 }

@@ -20,6 +20,7 @@ export const TEXT_FIELDS = {
   rejection: 'message',
   text: 'message',
   trafficProblem: 'message',
+  brokenPath: 'message',
   untestedChanges: 'message',
   waitingFor: 'message',
   warnings: 'message',

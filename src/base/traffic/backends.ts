@@ -19,11 +19,14 @@ export const listRouteTypes = (routeKinds: readonly RouteReader[]): readonly Res
 /** Lists the Services in an Ingress's standard backend fields, which mean the same to every controller. */
 export const listIngressBackends = (ingress: KubeObject): readonly ServiceBackend[] => {
   const { rules = [], defaultBackend } = asBuiltInKind('Ingress', ingress).spec ?? {};
-  const backends = rules.flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend);
+  const paths = rules.flatMap(({ host, http }) =>
+    (http?.paths ?? []).map(({ path, backend }) => ({ backend, matchKey: `${host} ${path}` })),
+  );
   const { namespace = '' } = ingress.metadata;
-  return [defaultBackend, ...backends]
-    .flatMap((backend) => backend?.service ?? [])
-    .map(({ name, port }) => ({ name, namespace, port: port?.number ?? port?.name ?? null }));
+  return [{ backend: defaultBackend, matchKey: 'default' }, ...paths].flatMap(({ backend, matchKey }) => {
+    const { name, port } = backend?.service ?? {};
+    return name === undefined ? [] : { name, namespace, port: port?.number ?? port?.name ?? null, matchKey };
+  });
 };
 
 /** With this port, the backend of an Ingress names an action of the AWS Load Balancer Controller, and no Service. */

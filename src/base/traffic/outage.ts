@@ -34,7 +34,9 @@ export const listPathsInOutage = (
   const routed = paths.filter((path) => isRoutedPath(path) && isOwnRoute(path));
   // A route can serve other apps too, and their backends say nothing about this one.
   const toOwnService = routed.filter((path) => names.includes(path.backend.name) || reachesDeployment(path, name));
-  const own = [toOwnService, routed, direct].find(({ length }) => length > 0) ?? [];
+  // If no backend leads to the Deployment, a broken one is taken for its misspelt Service.
+  const broken = routed.filter(({ fault }) => fault !== null);
+  const own = [toOwnService, broken, routed, direct].find(({ length }) => length > 0) ?? [];
   return own.every(({ fault }) => fault !== null) ? own : [];
 };
 

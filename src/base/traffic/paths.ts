@@ -53,8 +53,8 @@ export const hasUnmentionedTargetPort = ({ targetPort, pods }: TrafficPath): boo
 export const mentionsPort = (value: unknown, port: number | string): boolean =>
   JSON.stringify(value).split(/\D+/).includes(String(port));
 
-export const describeUnmentionedTargetPort = ({ backend, targetPort }: TrafficPath): string =>
-  `Service ${backend.name} has the target port ${targetPort}, which its pods do not declare`;
+export const describeUnmentionedTargetPort = ({ backend, targetPort, pods }: TrafficPath): string =>
+  `Service ${backend.name} has the target port ${targetPort}, which ${pods[0]?.owner.kind} ${pods[0]?.owner.metadata.name} does not declare`;
 
 export const reachesDeployment = ({ pods }: TrafficPath, name: string): boolean =>
   pods.some(({ owner }) => owner.kind === DEPLOYMENT.kind && owner.metadata.name === name);

@@ -16,6 +16,7 @@ export { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from './machine
 export { getCheckDeadline } from './machine/phases/workflows.ts';
 export { reopenSavedRollout } from './machine/reopen.ts';
 export { hasStepEndedUnanalysed, hasStepPassedWithoutData } from './machine/steps.ts';
+export { isAboutTrafficPath, listRolloutTrafficWarnings } from './machine/traffic-warnings.ts';
 export { isStableUnableToTakeTraffic } from './machine/transitions.ts';
 export { findWaitDeadline, isWaitNoticeable, type WaitDeadline } from './machine/wait-deadline.ts';
 export { isAwaitingApproval } from './machine/waiting.ts';

@@ -2,6 +2,7 @@
 
 import { downgradeAllowedErrors } from '../../base/findings/allow.ts';
 import { createFinding, hasErrors } from '../../base/findings/finding.ts';
+import { findUpdateCompletionTime } from '../../base/kube/deployment.ts';
 import { isSameImage } from '../../base/kube/image-name.ts';
 import { parseLastReleaseAnnotation } from '../../base/kube/last-release.ts';
 import type { KubeObject } from '../../base/kube/objects.ts';
@@ -37,7 +38,12 @@ const findBypassedCanary = async (input: ReleaseInput, namespace: string): Promi
   for (const name of listNamedDeployments(spec)) {
     const stable = await cluster.read(workload.getStableRef(namespace, name), cancelSignal);
     if (stable.kind !== 'ok' || readReleaseRecord(stable.value) !== null) continue;
-    const releases = (await listPastReleases(namespace, name)).filter((release) => isReleaseOf(release, stable.value));
+    const history = await listPastReleases(namespace, name);
+    // A canary has since been compared with these pods and has failed, so this run is its revert.
+    const updatedAt = findUpdateCompletionTime(stable.value) ?? Number.POSITIVE_INFINITY;
+    if (history.some(({ status, startedAt }) => status === 'rolled-back' && Date.parse(startedAt) >= updatedAt))
+      continue;
+    const releases = history.filter((release) => isReleaseOf(release, stable.value));
     if (!releases.some(({ status }) => isPromotedOrPassed(status)))
       return releases.some(({ status }) => status === 'rolled-back') ? 'already-failed' : 'already-deployed';
     if (ownsFiles && hasOtherFiles(stable.value)) return 'already-deployed';

@@ -149,9 +149,9 @@ export const createNamespaceIfRequested = async (
 };
 
 export const explainWhyNoCanary = ({ planned: { plan, canaries }, obstacle }: DirectReleasePlan): string => {
-  if (obstacle !== undefined) return `No canary can be placed. ${obstacle.message.replace(/\.$/, '')}`;
+  if (obstacle !== undefined) return `No canary can be placed. ${obstacle.message.split(/\.(?: |$)/)[0]}`;
   if (plan.isFirst) return 'This is the first release, so there is no stable to compare a canary with';
-  if (canaries.length > 0) return "Stable's pods already have this version, so there is nothing for a canary to test";
+  if (canaries.length > 0) return 'Stable already had this version, so there is nothing for a canary to test';
   return "Stable's pods do not change, so there is nothing for a canary to test";
 };
 

@@ -3,7 +3,7 @@
 import { readObjects } from '../../base/calls/read-objects.ts';
 import { applyAllowInput, isListedInAllowInput } from '../../base/findings/allow.ts';
 import { type Finding, reportTo } from '../../base/findings/finding.ts';
-import { hasReadyReplicas, parseDeployment } from '../../base/kube/deployment.ts';
+import { hasReadyReplicas, isUpdateUnfinished, parseDeployment } from '../../base/kube/deployment.ts';
 import { recordFieldOwners } from '../../base/kube/field-owners.ts';
 import { DEPLOYMENT, REPLICA_SET } from '../../base/kube/objects.ts';
 import { findManagingTool } from '../../base/kube/owner.ts';
@@ -98,7 +98,7 @@ const canUpdateStable = ({ stable }: PlannedCanary, { clusterOptions: { allow } 
   return tool === 'helm' || allowsDrift;
 };
 
-/** True for the revert of a stuck update, whose old pods still serve, and for an unchanged stable with 0 replicas. */
+/** True for the revert of a stuck update, and for an unchanged stable with 0 replicas. */
 const bringsNoNewVersion = async (
   input: ReleaseInput,
   namespace: string,
@@ -113,7 +113,7 @@ const bringsNoNewVersion = async (
     if (replicas === 0) return areTemplatesSameVersion(template, released);
     return (
       previous !== null &&
-      hasReadyReplicas(previous) &&
+      (hasReadyReplicas(previous) || isUpdateUnfinished(stable)) &&
       areTemplatesSameVersion(readReplicaSetTemplate(previous), released)
     );
   });
@@ -151,9 +151,10 @@ export const planWayOut = async (
   if (!canSkipErrors(release.warnings, spec)) return rejection;
   const isRevert = endsAtVerdict(spec) && (await bringsNoNewVersion(input, namespace, release));
   if (!isRevert && !mayGoWithoutCanary(spec)) return rejectionWithAdvice;
-  // Somebody paused it on purpose, so only an explicit input resumes it.
-  if (!isRevert && !spec.skipsAnalysis && canaries.some(({ stable }) => parseDeployment(stable).paused))
-    return rejectionWithAdvice;
+  // A pause is somebody's decision, and an ambiguous route or Service needs only an input for a canary to run.
+  const isAvoidable =
+    obstacle.code.startsWith('ambiguous-') || canaries.some(({ stable }) => parseDeployment(stable).paused);
+  if (!isRevert && !spec.skipsAnalysis && isAvoidable) return rejectionWithAdvice;
 
   const planned = {
     ...release,

@@ -65,10 +65,11 @@ describe.concurrent('skip-analysis', () => {
   );
 
   test(
-    '`skip-analysis` rolls back an unready stable, for which a rollback with steps is rejected',
+    '`skip-analysis` rolls back an unready stable, for which a rollback with steps can place no canary',
     inShop({}, async (shop) => {
       await makeStableUnready(shop);
-      expectStatus(await shop.release({ command: 'rollback', image: '' }), 'rejected', 'stable-not-healthy', 1);
+      const analysed = { command: 'rollback', image: '', 'require-analysis': 'true' };
+      expectStatus(await shop.release(analysed), 'rejected', 'stable-not-healthy', 1);
       expectStatus(await shop.release(FAST_ROLLBACK_INPUTS), 'promoted', 'completed', 0);
       expect(shop.object('Deployment', 'checkout')['status']).toMatchObject({ readyReplicas: 3 });
       await expectCleanedUp(shop);

@@ -98,3 +98,12 @@ test('a service that changes beside an analysed one is named', () => {
     expect(listNotices(release)).toHaveLength(1);
   });
 });
+
+test('the revert of a change that failed its gate has no notice', () => {
+  const installed = buildRoutedService('web', '1');
+  return inTeam({ tool: 'apply', installed, inputs: { deployment: 'web', ...GATE } }, async (team) => {
+    expectEndedAs(await team.deploy(buildRoutedService('web', '2-crash')), 'rolled-back');
+
+    expect(listNotices(await team.deploy(installed))).toEqual([]);
+  });
+});

@@ -212,6 +212,17 @@ describe('with `image`', () => {
       expect(team.readTags('web')).toEqual(['1']);
     }));
 
+  test('with `Recreate`, a gate passes the revert of a crash, and a rollback skips both the crash and its failed hotfix', () =>
+    inTeam({ ...options, installed: buildRoutedService('web', '1', RECREATE), hasOutage: true }, async (team) => {
+      await setImageByHand(team, '2-crash');
+      expectEndedAs(await team.release({ image: 'registry.example/web:1', until: 'verdict' }), 'passed');
+      expectEndedAs(await team.release({ image: 'registry.example/web:3-crash', ...FAST }), 'halted');
+
+      expectEndedAs(await team.release({ command: 'rollback', ...FAST }), 'promoted');
+
+      expect(team.readTags('web')).toEqual(['1']);
+    }));
+
   test('`followers` get a hotfix and its rollback without a canary', () => {
     const worker = buildDeploymentManifest('worker', '1', { container: { image: 'registry.example/web:1' } });
     return inTeam(
@@ -245,7 +256,11 @@ describe('with `image`', () => {
       await setImageByHand(team, '2');
       team.cluster.apply([buildServiceManifest('web', { ports: [{ name: 'http', port: 80, targetPort: 8081 }] })]);
 
-      expectFinding(await team.release({ command: 'rollback', ...FAST }), 'stable-unreachable', 'warning', '8081');
+      const rollback = await team.release({ command: 'rollback', ...FAST });
+
+      expectFinding(rollback, 'stable-unreachable', 'warning', '8081');
+      expect(rollback.summary.split('\n')[0]).toContain('requests to Service web may fail');
+      expect(JSON.stringify(rollback.annotations)).toContain('stable-unreachable');
     }));
 
   test('a rollback that cannot end an outage restores the pods and fails, also when it is re-run', () =>

@@ -51,6 +51,7 @@ import { advanceStepClock, isBlockedBySuspectMetric, listActiveWaits } from './s
 import { findQueryBeyondThreshold, isZeroWeightStep, wereAllMetricsQueriedInStage } from './step-gate.ts';
 import { updateStepRecord } from './steps.ts';
 import { withUncomparedDigestWarnings } from './tag-drift.ts';
+import { listRolloutTrafficWarnings } from './traffic-warnings.ts';
 import {
   endJobWithRolloutPaused,
   enterPhaseAfterSteps,
@@ -306,8 +307,10 @@ const buildPassedReason = (rollout: Rollout): Reason => ({
 
 const buildCompletedReason = (rollout: Rollout): Reason => {
   const outOfService = describeOutOfService(rollout.plan.target.wholeRelease);
-  const state =
-    outOfService === null ? `serves ${formatAllTrafficPhrase(rollout)}` : `is released, and ${outOfService}`;
+  const [warning] = listRolloutTrafficWarnings(rollout);
+  let state = `serves ${formatAllTrafficPhrase(rollout)}`;
+  if (outOfService !== null) state = `is released, and ${outOfService}`;
+  else if (warning !== undefined) state = `is released, but requests to ${warning.where} may fail`;
   return { code: 'completed', text: `The new version ${state}`, metric: null };
 };
 

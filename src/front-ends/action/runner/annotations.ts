@@ -15,6 +15,7 @@ import { toSafeSingleLine } from '../../../report/escape.ts';
 import { buildReportHeadline } from '../../../report/headline.ts';
 import { toPlainText } from '../../../report/inline.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../../report/result.ts';
+import { listTrafficWarnings } from '../../../report/traffic-warnings.ts';
 import { formatWorkflowCommand, type LinePrinter } from './workflow-commands.ts';
 
 /** GitHub shows at most ten errors and ten warnings for each step. The job summary lists all findings. */
@@ -48,6 +49,8 @@ export const printOutcomeAnnotations = (outcome: RunOutcome, options: Annotation
       formatWorkflowCommand('warning', toSafeSingleLine(headline, MAX_ANNOTATION_LENGTH), { title: 'Not analysed' }),
     );
   }
+  for (const { message, rule } of listTrafficWarnings(outcome))
+    print(formatWarningAnnotation({ message, rule: rule as RuleId }, ''));
   for (const finding of listUnreleasedChangeFindings(outcome))
     print(formatWarningAnnotation(finding, USE_APPLY_ADVICE));
 };

@@ -94,7 +94,7 @@ export const planRollbackDeletions = async (
     return problem([toApiErrorFinding(error, `the objects in ${namespace}`, cluster.server)]);
   }
   const deleted = created.map(({ ref }) => ref).filter((ref) => !keptObjects.includes(ref));
-  const skippedAction = `delete ${formatObjectNames(keptObjects)}, because they may hold data or be in use`;
+  const skippedAction = `delete ${formatObjectNames(keptObjects)}, which may hold data or be in use`;
   const subject = spec.command === 'rollback' ? 'rollback' : 'release';
   const advice = `If they are not needed once the ${subject} is complete, run:\n${formatDeleteCommands(keptObjects)}`;
   if (keptObjects.length > 0) report('rollback-incomplete', { ...aboutSkippedAction(skippedAction, subject), advice });

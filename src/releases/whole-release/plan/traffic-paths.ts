@@ -1,4 +1,4 @@
-// Compares the traffic paths of today with those after the release.
+// Checks what a release does to the traffic paths.
 
 import { isListedInAllowInput } from '../../../base/findings/allow.ts';
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
@@ -7,20 +7,17 @@ import { parseDeployment } from '../../../base/kube/deployment.ts';
 import { isSameKind, toObjectKey, toRefKey, withObjectsReplaced } from '../../../base/kube/identity.ts';
 import { DEPLOYMENT, type KubeObject, SERVICE } from '../../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
-import { declaresContainerPort } from '../../../base/kube/service-ports.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { listRouteTypes } from '../../../base/traffic/backends.ts';
+import { breaksWorkingPath, listPathChanges, type PathChange } from '../../../base/traffic/changes.ts';
 import { aboutBrokenPath, listNamedOutages } from '../../../base/traffic/outage.ts';
 import {
-  describeUnmentionedTargetPort,
   followTrafficPaths,
   hasOnlyUnreadyPods,
-  hasUnmentionedTargetPort,
   isPathWorking,
   isRoutedPath,
-  mentionsPort,
   reachesDeployment,
   type TrafficObjects,
   type TrafficPath,
@@ -35,37 +32,6 @@ import type { PlanningContext } from './planning.ts';
 import type { WholeReleasePlan } from './release-plan.ts';
 
 type PlannedRelease = Pick<WholeReleasePlan, 'items' | 'hooks' | 'plan' | 'canaries'>;
-
-const hasSameEntry = (a: TrafficPath, b: TrafficPath): boolean => toObjectKey(a.entry) === toObjectKey(b.entry);
-
-const findSamePath = (paths: readonly TrafficPath[], path: TrafficPath): TrafficPath | undefined =>
-  paths.find((other) => toPathId(other) === toPathId(path));
-
-/** A new port number counts as a fault only if the pods still declare the old one, and no config mentions the new one. */
-const withUnusedPortAsFault = (path: TrafficPath, today: TrafficPath | undefined, config: unknown): TrafficPath => {
-  const { targetPort = '', pods } = path;
-  const oldPort = today?.targetPort ?? targetPort;
-  if (oldPort === targetPort || !hasUnmentionedTargetPort(path) || mentionsPort(config, targetPort)) return path;
-  if (!pods.every(({ spec }) => declaresContainerPort(spec, oldPort))) return path;
-  return { ...path, fault: describeUnmentionedTargetPort(path) };
-};
-
-/** True if the path works today, or if it takes the place of one that does. */
-const replacesWorkingPath = (
-  path: TrafficPath,
-  today: readonly TrafficPath[],
-  after: readonly TrafficPath[],
-): boolean => {
-  const same = findSamePath(today, path);
-  if (same !== undefined) return isPathWorking(same);
-  // A renamed route or Service is a new object, so it is compared with all of its kind.
-  const isNewEntry = !today.some((other) => hasSameEntry(other, path));
-  const countIntact = (paths: readonly TrafficPath[]): number =>
-    paths
-      .filter((other) => (isNewEntry ? isRoutedPath(other) === isRoutedPath(path) : hasSameEntry(other, path)))
-      .filter(({ fault }) => fault === null).length;
-  return countIntact(after) < countIntact(today);
-};
 
 /** Describes how the release takes a Deployment out of service on purpose, or returns null if it does not. */
 const describeEndOfService = (
@@ -105,17 +71,15 @@ export const planTrafficCheck = async (
   const objects = withObjectsReplaced(live.objects, planned);
   const today = followTrafficPaths(live);
   const config = items.filter(({ ref }) => ref.kind === 'ConfigMap').map(({ afterRelease }) => afterRelease['data']);
-  const after = followTrafficPaths(live, objects).map((path) =>
-    withUnusedPortAsFault(path, findSamePath(today, path), config),
-  );
+  const changes = listPathChanges(live, objects, config);
+  const after = changes.map(({ path }) => path);
 
   // A chart often keeps the Service of a component that is turned off.
-  const losesItsWorkload = (path: TrafficPath): boolean =>
-    !isRoutedPath(path) &&
-    findSamePath(today, path)?.pods.every(({ owner }) => planned.get(toObjectKey(owner)) === null) === true;
-  const broken = after.filter(
-    (path) => path.fault !== null && replacesWorkingPath(path, today, after) && !losesItsWorkload(path),
-  );
+  const losesItsWorkload = ({ path, predecessor }: PathChange): boolean =>
+    !isRoutedPath(path) && predecessor?.pods.every(({ owner }) => planned.get(toObjectKey(owner)) === null) === true;
+  const broken = changes
+    .filter((change) => breaksWorkingPath(change) && !losesItsWorkload(change))
+    .map(({ path }) => path);
   const isFastRollback = spec.command === 'rollback' && spec.skipsAnalysis === true;
   for (const [, [path]] of Map.groupBy(broken, ({ fault }) => fault))
     if (path !== undefined)
@@ -133,10 +97,16 @@ export const planTrafficCheck = async (
       ...((mustGoOn || endsAtVerdict(spec)) && { severity: 'warning' }),
     });
 
-  // A later step may create the backend of a new rule.
-  for (const path of after.filter((each) => each.fault !== null && isRoutedPath(each)))
-    if (findSamePath(today, path) === undefined && !broken.includes(path) && !outage.includes(path))
+  // A later step may create the backend of a new rule. If the app has no route, an old broken rule may be its own.
+  const named = listNamedDeployments(spec);
+  const hasRoute = after.some((path) => isRoutedPath(path) && named.some((name) => reachesDeployment(path, name)));
+  const mayHaveLostRoute =
+    mustGoOn && !hasRoute && outage.length === 0 && (spec.route?.kind ?? 'objects') === 'objects';
+  for (const { path, predecessor } of changes) {
+    if (path.fault === null || !isRoutedPath(path) || outage.includes(path) || broken.includes(path)) continue;
+    if (predecessor === undefined || mayHaveLostRoute)
       report('traffic-path-broken', { ...aboutBrokenPath(path, 'would fail'), severity: 'warning' });
+  }
 
   const isAllowed = (path: TrafficPath, rule: RuleId): boolean =>
     [rule, aboutBrokenPath(path).allow].some((entry) => isListedInAllowInput(entry, spec.clusterOptions.allow));
@@ -144,9 +114,8 @@ export const planTrafficCheck = async (
     ...broken.filter((path) => !isAllowed(path, 'traffic-path-broken')),
     ...outage.filter((path) => !broken.includes(path) && !isAllowed(path, 'stable-unreachable')),
   ];
-  const named = listNamedDeployments(spec);
   const changedKeys = new Set(plan.changes.map(({ ref }) => toRefKey(ref)));
-  const mustWork = (path: TrafficPath): boolean => {
+  const mustWork = ({ path, predecessor }: PathChange): boolean => {
     if (!isPathWorking(path)) return failing.includes(path);
     if (named.some((name) => reachesDeployment(path, name))) return true;
     const keys = [
@@ -154,14 +123,14 @@ export const planTrafficCheck = async (
       toRefKey({ ...SERVICE, ...path.backend }),
       ...path.pods.map(({ owner }) => toObjectKey(owner)),
     ];
-    const same = findSamePath(today, path) ?? today.find((other) => hasSameEntry(other, path));
-    return same !== undefined && !hasOnlyUnreadyPods(same) && keys.some((key) => changedKeys.has(key));
+    return predecessor !== undefined && !hasOnlyUnreadyPods(predecessor) && keys.some((key) => changedKeys.has(key));
   };
-  const checked = after.filter(mustWork);
+  const checked = changes.filter(mustWork).map(({ path }) => path);
   const entries = new Map(checked.map((path) => [toObjectKey(path.entry), toEntryRef(path, live)]));
   const ignoredPaths = after
     .filter((path) => entries.has(toObjectKey(path.entry)) && !checked.includes(path))
-    .map(toPathId);
+    .map(toPathId)
+    .filter((id) => !checked.some((path) => toPathId(path) === id));
 
   const outOfService = objects
     .filter((object) => isSameKind(object, DEPLOYMENT) && named.includes(object.metadata.name) && broken.length === 0)

@@ -1,7 +1,7 @@
 // The tasks that give stable another pod template, and change nothing else, when no canary can be placed.
 
 import { createApiTimeout } from '../../../base/calls/retry.ts';
-import { getReplicaSetRevision, hasReadyReplicas } from '../../../base/kube/deployment.ts';
+import { getReplicaSetRevision, hasReadyReplicas, isUpdateUnfinished } from '../../../base/kube/deployment.ts';
 import {
   belongsToWholeRelease,
   buildLastRollbackFields,
@@ -11,7 +11,11 @@ import {
 } from '../../../base/kube/last-release.ts';
 import { type KubeObject, REPLICA_SET, type WriteRequest, withSpecFields } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
-import { arePodTemplatesEqual } from '../../../base/kube/pod-template.ts';
+import {
+  arePodTemplatesEqual,
+  areTemplatesSameVersion,
+  readReplicaSetTemplate,
+} from '../../../base/kube/pod-template.ts';
 import { createListRef } from '../../../base/kube/refs.ts';
 import { getWorkloadPodTemplate } from '../../../base/kube/workloads.ts';
 import { pickRunAttempt } from '../../../base/model/run-order.ts';
@@ -29,14 +33,21 @@ import { listVerifyTrafficTasks } from './verify-traffic.ts';
 const listStuckReplicaSets = async (
   { wholeRelease, stable }: TaskContext,
   live: KubeObject,
+  nextTemplate: UnknownRecord,
 ): Promise<readonly string[]> => {
   const result = await wholeRelease.cluster.list(createListRef(REPLICA_SET, stable.namespace), createApiTimeout());
   const own = (result.kind === 'ok' ? result.value : []).filter((each) => getControllerUid(each) === live.metadata.uid);
   const servingRevisions = own.filter(hasReadyReplicas).map(getReplicaSetRevision);
-  if (servingRevisions.length === 0) return [];
-  return own
-    .filter((each) => getReplicaSetRevision(each) > Math.max(...servingRevisions))
-    .map(({ metadata }) => metadata.name);
+  const { abandoned = [] } = parseLastReleaseAnnotation(live);
+  const isStuck = (replicaSet: KubeObject): boolean => {
+    const template = readReplicaSetTemplate(replicaSet);
+    if (areTemplatesSameVersion(template, nextTemplate) || hasReadyReplicas(replicaSet)) return false;
+    if (abandoned.includes(replicaSet.metadata.name)) return true;
+    if (servingRevisions.length > 0) return getReplicaSetRevision(replicaSet) > Math.max(...servingRevisions);
+    // With `Recreate`, no old pod is left to show which version served last.
+    return isUpdateUnfinished(live) && arePodTemplatesEqual(template, getWorkloadPodTemplate(live));
+  };
+  return own.filter(isStuck).map(({ metadata }) => metadata.name);
 };
 
 /** The same patch names the run, so that a re-run of a killed rollback does not undo it. */
@@ -46,7 +57,7 @@ const writePodTemplate = (context: TaskContext, template: UnknownRecord): Promis
     if (live === null) return null;
     const previous = parseLastReleaseAnnotation(live);
     if (arePodTemplatesEqual(getWorkloadPodTemplate(live), template)) return null;
-    const abandoned = await listStuckReplicaSets(context, live);
+    const abandoned = await listStuckReplicaSets(context, live, template);
     const lastRelease: LastRelease = {
       ...(isRollbackPlan(plan) ? buildLastRollbackFields(previous, run) : pickRunAttempt(run)),
       ...(belongsToWholeRelease(live) && { templateOnlyAt: Math.round(wholeRelease.clock.now()) }),

@@ -251,8 +251,9 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
     listBackends: (object) => {
       const namespace = object.metadata.namespace ?? '';
       const rules = findAdapter(object)?.parseRules(object, toServiceNames({ namespace, name: '' }));
-      const backends = rules?.ok ? rules.value.flatMap((rule) => rule.backends) : [];
-      return backends.filter(({ weight }) => weight > 0).flatMap(({ service }) => service ?? []);
+      return (rules?.ok ? rules.value : []).flatMap(({ backends, matchKey }) =>
+        backends.flatMap(({ service, weight }) => (service && weight > 0 ? { ...service, matchKey } : [])),
+      );
     },
     listReads: (target) => [...target.routes, ...(definition.listRelatedReads?.(target) ?? [])],
     check: (cache, target, original) =>

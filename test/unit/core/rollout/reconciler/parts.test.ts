@@ -230,6 +230,14 @@ describe('bindMetricQueries', () => {
     ]);
   });
 
+  test("keeps the canary's Service out of a pattern for stable's", () => {
+    const spec = { ...COUNTED_ERROR_METRIC, requests: 'r{service=~"{{service}}-.*"}' };
+
+    const [stable] = bindMetricQueries([spec], mockWorkload, cache, buildSplitRoutePlan().target, { windowMs: 0 });
+
+    expect(stable).toMatchObject({ requests: expect.stringContaining('service!~"checkout-canary-.*"') });
+  });
+
   test("uses a metric's separate canary selectors if it has them", () => {
     const canarySelectors = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
     const counted = { ...COUNTED_ERROR_METRIC, requests: 'r{service="{{service}}"}', failures: 'f', canarySelectors };

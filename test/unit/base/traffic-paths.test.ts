@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { routers } from '../../../src/adapters/routers/index.ts';
 import type { KubeObject } from '../../../src/base/kube/objects.ts';
+import { breaksWorkingPath, listPathChanges } from '../../../src/base/traffic/changes.ts';
+import { listPathsInOutage } from '../../../src/base/traffic/outage.ts';
 import { followTrafficPaths, isRoutedPath } from '../../../src/base/traffic/paths.ts';
 import { selectServedRouteKinds } from '../../../src/preflight/path-kinds.ts';
 import { buildDeploymentManifest, buildManifest, buildServiceManifest } from '../../sandbox/manifests.ts';
@@ -55,4 +57,51 @@ test('a Service may use a label and a port that only the running pods have', () 
   expect(follow(WEB, service, buildManifest('v1', 'Pod', 'web-1', { spec: { containers } }, { labels }))).toMatchObject(
     [{ fault: null }],
   );
+});
+
+const buildRoute = (name: string, rules: Record<string, string>, port = 80) =>
+  buildManifest('gateway.networking.k8s.io/v1', 'HTTPRoute', name, {
+    spec: {
+      rules: Object.entries(rules).map(([value, service]) => ({
+        matches: [{ path: { type: 'PathPrefix', value } }],
+        backendRefs: [{ name: service, port }],
+      })),
+    },
+  });
+const SHARED = [
+  WEB,
+  buildDeploymentManifest('docs', '1'),
+  buildServiceManifest('docs'),
+  buildDeploymentManifest('worker', '1', { container: { ports: [], readinessProbe: undefined } }),
+];
+const buildWebService = (port: number, targetPort = port, app = 'web') =>
+  buildServiceManifest('web', { selector: { app }, ports: [{ port, targetPort }] });
+const SERVICE = buildWebService(80, 8080);
+const ROUTE = buildRoute('web', { '/': 'web', '/old': 'web' });
+
+test.each([
+  [
+    'a misspelt backend beside a new rule',
+    true,
+    SERVICE,
+    buildRoute('web', { '/': 'wbe', '/old': 'web', '/docs': 'docs' }),
+  ],
+  ['a misspelt backend in a renamed route', true, SERVICE, buildRoute('shop', { '/a': 'wbe', '/docs': 'docs' })],
+  ['a new port without its target port', true, buildWebService(81), buildRoute('web', { '/': 'web' }, 81)],
+  ["a worker's selector", true, buildWebService(80, 8080, 'worker'), ROUTE],
+  ['a new port with its target port', false, buildWebService(81, 8080), buildRoute('web', { '/': 'web' }, 81)],
+  ["another server's selector", false, buildWebService(80, 8080, 'docs'), ROUTE],
+  ['a removed rule beside one for a later Service', false, SERVICE, buildRoute('web', { '/': 'web', '/blog': 'blog' })],
+])('%s breaks a working path: %s', (_, isBroken, service, route) => {
+  const live = { namespace: 'shop', routeKinds, objects: [...SHARED, SERVICE, ROUTE] as KubeObject[] };
+
+  expect(listPathChanges(live, [...SHARED, service, route] as KubeObject[], []).some(breaksWorkingPath)).toBe(isBroken);
+});
+
+test("another app's working rule does not hide an outage", () => {
+  const paths = follow(...SHARED, SERVICE, buildRoute('web', { '/': 'wbe', '/docs': 'docs' }));
+
+  expect(listPathsInOutage(paths, WEB as KubeObject, { route: null, service: null })).toMatchObject([
+    { backend: { name: 'wbe' } },
+  ]);
 });
