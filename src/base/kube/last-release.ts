@@ -3,9 +3,18 @@
 
 import { pickRunAttempt, type RunAttempt } from '../model/run-order.ts';
 import { type ServiceProfile, serviceProfileSchema } from '../model/service-profile.ts';
-import { asArray, asCount, asRecord, asString, parseJsonObject, type UnknownRecord } from '../util/shape.ts';
-import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
+import {
+  asArray,
+  asCount,
+  asRecord,
+  asString,
+  parseJsonObject,
+  toCanonicalJson,
+  type UnknownRecord,
+} from '../util/shape.ts';
+import { ANNOTATION_PREFIX, computeShortHash } from './fencing-tokens.ts';
 import type { KubeObject } from './objects.ts';
+import { getWorkloadPodTemplate } from './workloads.ts';
 
 export const LAST_RELEASE_ANNOTATION = `${ANNOTATION_PREFIX}last-release`;
 /** This annotation on stable describes the last release that was made with `helm`, `apply` or `followers`. */
@@ -13,6 +22,8 @@ export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
 
 export interface LastRelease extends RunAttempt {
   readonly isRollback?: true;
+  /** The hash of the pod template that a rollback without a canary has written, until its pods serve. */
+  readonly openRollback?: string;
   /** The id of a rollback's run, if its runner does not number its runs. */
   readonly rollbackRunId?: string;
   /**
@@ -37,12 +48,17 @@ const parseRunAttempt = ({ order, attempt, step }: UnknownRecord): RunAttempt =>
   };
 };
 
+export const hashRollbackTemplate = (template: UnknownRecord): string =>
+  computeShortHash(toCanonicalJson(template['spec']));
+
 /** Anyone with write access can change the last-release annotation, so an invalid value is treated as absent. */
 export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelease => {
   const fields = parseJsonObject(object?.metadata.annotations?.[LAST_RELEASE_ANNOTATION] ?? '');
   const abandoned = asArray(fields['abandoned']).filter((name) => typeof name === 'string');
   const profile = serviceProfileSchema.safeParse(fields['profile']);
   const templateOnlyAt = asCount(fields['templateOnlyAt']);
+  const openRollback = asString(fields['openRollback']);
+  const isRollbackOpen = openRollback !== null && openRollback === hashRollbackTemplate(getWorkloadPodTemplate(object));
   const releasedBy = parseRunAttempt(asRecord(fields['releasedBy']));
   return {
     ...parseRunAttempt(fields),
@@ -50,6 +66,7 @@ export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelea
     ...(templateOnlyAt !== null && { templateOnlyAt }),
     ...(profile.success && { profile: profile.data }),
     ...(fields['isRollback'] === true && { isRollback: true }),
+    ...(isRollbackOpen && { openRollback }),
     ...(typeof fields['rollbackRunId'] === 'string' && { rollbackRunId: fields['rollbackRunId'] }),
     ...(abandoned.length > 0 && { abandoned }),
   };

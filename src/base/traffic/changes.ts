@@ -1,5 +1,6 @@
 // Compares the traffic paths of today with those after a change.
 
+import { asBuiltInKind } from '../kube/built-in.ts';
 import { toObjectKey } from '../kube/identity.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { declaresContainerPort } from '../kube/service-ports.ts';
@@ -50,6 +51,7 @@ const findPredecessor = (
   // A port, a match or a whole object was renamed if an old one ends at the same time.
   const ended = today.filter((old) => isAlike(old) && !after.some((other) => hasSameId(old, other)));
   const leavesWorkloadBehind = (old: TrafficPath): boolean =>
+    (hasSameEntry(old, path) || !objectKeys.has(toObjectKey(old.entry))) &&
     listWorkloadKeys(old).some((key) => objectKeys.has(key)) &&
     !after.some((other) => other !== path && isAlike(other) && reachSameWorkload(old, other));
   return (
@@ -74,6 +76,18 @@ const withUnusedPortAsFault = ({ path, predecessor }: PathChange, config: unknow
   return leavesDeclaredPort ? { ...path, fault: describeUnmentionedTargetPort(path) } : path;
 };
 
+/** Only the Ingress's class, or a path that already works this way, shows that its controller is ingress-nginx. */
+const withRenamedPortAsFault = (path: TrafficPath, predecessor: TrafficPath | undefined): TrafficPath => {
+  const { entry, backend, needsIngressNginx } = path;
+  if (!needsIngressNginx || predecessor === undefined || predecessor.needsIngressNginx) return path;
+  const className =
+    asBuiltInKind('Ingress', entry).spec?.ingressClassName ??
+    entry.metadata.annotations?.['kubernetes.io/ingress.class'];
+  return className?.includes('nginx')
+    ? path
+    : { ...path, fault: `Service ${backend.name} has no port ${backend.port}` };
+};
+
 /** Follows every path through `objects`. `config` is the content of the ConfigMaps that come with them. */
 export const listPathChanges = (
   live: TrafficObjects,
@@ -85,7 +99,10 @@ export const listPathChanges = (
   const objectKeys = new Set(objects.map(toObjectKey));
   return after.map((path) => {
     const predecessor = findPredecessor(path, today, after, objectKeys);
-    return { predecessor, path: withUnusedPortAsFault({ path, predecessor }, config) };
+    return {
+      predecessor,
+      path: withRenamedPortAsFault(withUnusedPortAsFault({ path, predecessor }, config), predecessor),
+    };
   });
 };
 

@@ -24,6 +24,8 @@ export interface TrafficPath {
   readonly entry: KubeObject;
   readonly backend: ServiceBackend;
   readonly targetPort?: number | string | undefined;
+  /** True if an Ingress names the Service's target port, which only ingress-nginx is known to accept. */
+  readonly needsIngressNginx?: boolean;
   /** The pods at the end. A working path has none if its Service has no selector. */
   readonly pods: readonly ExpectedPod[];
   /** Why requests reach no pod, or null if they do. */
@@ -101,7 +103,8 @@ const followBackend = (
     ({ spec }) => typeof targetPort !== 'string' || declaresContainerPort(spec, targetPort, usedPort?.protocol),
   );
   if (pods.length === 0) return endWith(`has the target port "${targetPort}", but its pods have no port of that name`);
-  return { entry, backend, targetPort, pods, fault: null };
+  const needsIngressNginx = port !== undefined && ![String(port.port), port.name].includes(String(backend.port));
+  return { entry, backend, targetPort, needsIngressNginx, pods, fault: null };
 };
 
 /** Follows every path through `objects`, which are the live ones, or what a change would make of them. */

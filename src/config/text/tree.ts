@@ -242,7 +242,9 @@ export const parseYaml = (file: string, rawText: string, root: string): ParsedYa
     };
   }
   const tree = document.contents === null ? null : buildYamlTreeWithPositions(context, document.contents, root, 0);
-  return { tree, issues: context.issues };
+  // The key above a no-break space looks empty, and the advice for that would be wrong.
+  const isMisindented = context.issues.length > 0 && /^[ -]*\u00a0/m.test(text);
+  return { tree: isMisindented ? null : tree, issues: context.issues };
 };
 
 export const toPasteFinding = (file: string, path: string, { message, ...location }: PasteMistake): ConfigFinding =>

@@ -3,9 +3,15 @@ import { getNextStepForReason } from '../../base/findings/advice-by-reason.ts';
 import type { RuleId } from '../../base/findings/catalog/index.ts';
 import { createFinding, type Finding, hasErrors } from '../../base/findings/finding.ts';
 import { toSentence } from '../../base/findings/sentence.ts';
+import { computePodResources } from '../../base/kube/pod-resources.ts';
+import { getPodSpec } from '../../base/kube/pods.ts';
+import { getWorkloadPodTemplate } from '../../base/kube/workloads.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { ReasonCode } from '../../base/model/reason.ts';
 import type { Spec } from '../../base/model/spec.ts';
+import { endsAtVerdict } from '../../base/model/until-verdict.ts';
+import { toCanonicalJson } from '../../base/util/shape.ts';
+import type { PlannedCanary } from '../whole-release/plan.ts';
 
 const OBSTACLE_CODES: readonly ReasonCode[] = [
   ...(['service-not-found', 'ambiguous-service', 'route-not-found', 'ambiguous-route'] as const),
@@ -44,8 +50,13 @@ export const canSkipErrors = (findings: readonly Finding[], spec: Spec): boolean
   !hasErrors(findings.filter((finding) => !isCanaryObstacle(finding, spec) && !METRIC_CODES.includes(finding.code)));
 
 /** Returns the first error that rules out a canary, unless another one rules out the release. */
-export const findCanaryObstacle = (findings: readonly Finding[], spec: Spec): Finding | null =>
-  canSkipErrors(findings, spec) ? (findings.find((finding) => isCanaryObstacle(finding, spec)) ?? null) : null;
+export const findCanaryObstacle = (findings: readonly Finding[], spec: Spec): Finding | null => {
+  if (!canSkipErrors(findings, spec)) return null;
+  // This rule is about the promotion. A canary can still keep a hotfix that crashes from taking stable's only pod.
+  const needsCanary = ({ rule }: Finding): boolean =>
+    rule === 'strategy-max-unavailable' && spec.command !== 'rollback' && !endsAtVerdict(spec);
+  return findings.find((finding) => isCanaryObstacle(finding, spec) && !needsCanary(finding)) ?? null;
+};
 
 /** Without a canary, a rollback could not pause for the approval or the later job that the user has asked for. */
 export const mayGoWithoutCanary = ({ command, skipsAnalysis, steps, policy }: Spec): boolean => {
@@ -67,6 +78,22 @@ export const findLackOfRoom = (outcome: RunOutcome): Finding | null => {
   if (reason?.code !== 'canary-not-ready' || !reason.isClusterFault || !NO_ROOM_ERROR.test(reason.text)) return null;
   const where = `Deployment ${plan.target.canaryDeployment}`;
   return createFinding('node-capacity', { where, message: reason.text, severity: 'error', code: reason.code });
+};
+
+export const isLackOfRoom = ({ rule, severity }: Finding): boolean =>
+  severity === 'error' && (rule === 'node-capacity' || rule === 'quota-exceeded');
+
+/** True if the new version itself may be why its pods do not fit, as after `cpu: 500` for `500m`. */
+export const needsMoreRoom = ({ stable, stableAfterRelease }: PlannedCanary): boolean => {
+  const oldSpec = getPodSpec(getWorkloadPodTemplate(stable));
+  const newSpec = getPodSpec(getWorkloadPodTemplate(stableAfterRelease ?? stable));
+  const serializePlacement = ({ affinity, nodeSelector }: typeof oldSpec): string =>
+    toCanonicalJson([affinity, nodeSelector]);
+  const hasGrown = (kind: 'requests' | 'limits'): boolean =>
+    [...computePodResources(newSpec)[kind]].some(
+      ([name, amount]) => amount > (computePodResources(oldSpec)[kind].get(name) ?? 0),
+    );
+  return hasGrown('requests') || hasGrown('limits') || serializePlacement(oldSpec) !== serializePlacement(newSpec);
 };
 
 /** Adds the way out to the first error. It precedes a snippet, which must end the advice. */

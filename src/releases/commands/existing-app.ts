@@ -71,6 +71,7 @@ export const checkAppsAreNew = async (
     ({ metadata }) => metadata.namespace !== namespace || findReleased(metadata.name) === undefined,
   );
 
+  others.sort((a, b) => Number(b.metadata.namespace === namespace) - Number(a.metadata.namespace === namespace));
   const findings: Finding[] = [];
   for (const name of names) {
     if (visible.value.some(({ metadata }) => metadata.namespace === namespace && metadata.name === name)) continue;

@@ -143,7 +143,8 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   const canaryObstacle = findLackOfRoom(result.outcome);
   const mayTryAgain = mayGoWithoutCanary(input.spec) && input.spec.workloadAdapter === undefined;
   if (canaryObstacle === null || !mayTryAgain || input.cancelSignal.aborted) return result;
-  return attemptRelease({ ...input, canaryObstacle });
+  const withoutCanary = await attemptRelease({ ...input, canaryObstacle });
+  return withoutCanary.outcome.kind === 'rejected' ? result : withoutCanary;
 };
 
 const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<RecoveryResult> => {

@@ -59,6 +59,7 @@ export const skipRepeatedRollback = (
       ? isWorkflowRerun(run) && lastRelease.rollbackRunId === run.id
       : isLaterAttemptOfStep(run, lastRelease);
   if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isRerun) return null;
+  if (lastRelease.openRollback !== undefined) return null;
   // A re-run of all jobs releases the version again before it gets to the rollback.
   const { releasedBy = {}, attempt = 1 } = lastRelease;
   if (isSameWorkflowRun(run, releasedBy) && (releasedBy.attempt ?? 1) > attempt) return null;

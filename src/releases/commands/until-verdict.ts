@@ -8,7 +8,7 @@ import { rejectWithFindings } from '../../base/model/rejection.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import type { ReleaseInput } from './release-input.ts';
 import { listNewDeployments } from './require-analysis.ts';
-import { explainWhyNoCanary } from './whole-release.ts';
+import { explainWhyNoCanary, listPlannedImages } from './whole-release.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
 import type { CanaryPlans, ReleasePreflight } from './whole-release-preflight.ts';
 
@@ -46,7 +46,7 @@ const rejectFailedVersion = async (
   subject: ReleaseSubject,
 ): Promise<RunOutcome | null> => {
   const target = members[0]?.plan.target;
-  if (target === undefined || !isUnattended) return null;
+  if (target === undefined || !isUnattended || spec.skipsAnalysis) return null;
   if (isListedInAllowInput('version-already-failed', spec.clusterOptions.allow)) return null;
   const versions = await listPastReleases?.(target.namespace, target.deployment);
   const failure = versions?.find(({ failedVersionHash }) => failedVersionHash === hashTestedVersion(members));
@@ -83,7 +83,10 @@ export const findVerdictWithoutCanary = async (
       return {
         ...buildOutcomeWithoutCanary(input, subject, text, warnings),
         wholeRelease: { ...rest, changes, migrations: [], configCopies: [], isDeployedByOtherTool: true },
-        ...(preflight.obstacle && { noCanaryCause: 'no-canary' }),
+        ...(preflight.obstacle && {
+          noCanaryCause: 'no-canary',
+          subject: { ...subject, images: listPlannedImages(input.spec, preflight.planned) },
+        }),
       };
     }
     case 'rejected': {

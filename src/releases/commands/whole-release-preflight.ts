@@ -39,7 +39,7 @@ import {
 import { CREATED_BY_ANNOTATION, repairFieldManagers, withoutAnnotationKeys } from '../whole-release/run.ts';
 import type { DirectReleasePlan, ReleaseInput } from './release-input.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
-import { planWayOut } from './without-canary.ts';
+import { planOpenRollback, planWayOut } from './without-canary.ts';
 
 /** The plans of a release's canaries. The first one leads. */
 export interface CanaryPlans {
@@ -203,7 +203,7 @@ export const runReleasePreflight = async (
     input.routers.flatMap(({ kinds }) => kinds),
   );
   if (!planResult.ok) return { kind: 'rejected', findings: planResult.problem };
-  if (planResult.value === null) return checkOnlyDeployment();
+  if (planResult.value === null) return (await planOpenRollback(input, planning.value.stable)) ?? checkOnlyDeployment();
   const warnings = applyAllowInput(planResult.value.warnings, spec.clusterOptions.allow);
   const releasePlan = { ...planResult.value, warnings };
 

@@ -10,7 +10,7 @@ import {
   formatWarningText,
   reportTo,
 } from '../../base/findings/finding.ts';
-import { parseDeployment } from '../../base/kube/deployment.ts';
+import { isUpdateUnfinished, parseDeployment } from '../../base/kube/deployment.ts';
 import { DEPLOYMENT, NAMESPACE } from '../../base/kube/objects.ts';
 import { formatRoleYaml } from '../../base/kube/rbac.ts';
 import { createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
@@ -24,6 +24,7 @@ import { describeObjectChanges } from '../../base/model/whole-release.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import { type JobDependencies, runWhileHoldingLease } from '../../core/rollout/run.ts';
+import type { WholeReleasePlan } from '../whole-release/plan.ts';
 import type { TaskContext, WholeRelease } from '../whole-release/run.ts';
 import { applyWithoutCanary, buildCreateBeforeCanaryTask, buildCreateRequest } from '../whole-release/run.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
@@ -115,7 +116,11 @@ const buildTaskContextWithoutCanary = (
     createObjectRef(DEPLOYMENT, namespace, input.spec.deployment),
   rolloutId: input.rolloutId,
   readyTimeoutMs: input.spec.readyTimeoutMs,
+  skipsCanary: planned.canaries.length > 0,
   pausedStables: planned.canaries.filter(({ stable }) => parseDeployment(stable).paused).map(({ ref }) => ref),
+  updatingStables: planned.namedDeployments
+    .filter(({ live }) => live && isUpdateUnfinished(live))
+    .map(({ ref }) => ref),
   rolloutPlan: null,
   run: input.run,
   memberPlans: [],
@@ -155,16 +160,20 @@ export const explainWhyNoCanary = ({ planned: { plan, canaries }, obstacle }: Di
   return "Stable's pods do not change, so there is nothing for a canary to test";
 };
 
+export const listPlannedImages = (spec: Spec, { namedDeployments }: WholeReleasePlan): readonly string[] => {
+  const released = namedDeployments.flatMap(({ plannedObject }) =>
+    listWorkloadImages(plannedObject?.afterRelease ?? null),
+  );
+  return [...new Set([...spec.images, ...released].map(({ image }) => image))];
+};
+
 const buildOutcomeOfReleaseWithoutCanary = (
   { spec, rolloutId }: WholeReleaseInput,
-  { planned: { plan, namedDeployments }, obstacle }: DirectReleasePlan,
+  { planned, obstacle }: DirectReleasePlan,
   namespace: string,
   { status, reason, times, findings, role }: Pick<FirstRelease, 'status' | 'reason' | 'times' | 'findings' | 'role'>,
 ): RunOutcome => {
-  const releasedImages = namedDeployments.flatMap(({ plannedObject }) =>
-    listWorkloadImages(plannedObject?.afterRelease ?? null),
-  );
-  const images = [...new Set([...spec.images, ...releasedImages].map(({ image }) => image))];
+  const images = listPlannedImages(spec, planned);
   const subject = { namespace, deployment: spec.deployment, images };
   return {
     kind: 'first-release',
@@ -175,7 +184,7 @@ const buildOutcomeOfReleaseWithoutCanary = (
     times,
     findings,
     role,
-    wholeRelease: plan,
+    wholeRelease: planned.plan,
     ...(obstacle && { noCanaryCause: 'no-canary' }),
   };
 };

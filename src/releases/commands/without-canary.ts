@@ -2,13 +2,14 @@
 
 import { readObjects } from '../../base/calls/read-objects.ts';
 import { applyAllowInput, isListedInAllowInput } from '../../base/findings/allow.ts';
-import { type Finding, reportTo } from '../../base/findings/finding.ts';
+import { createFinding, type Finding, reportTo } from '../../base/findings/finding.ts';
 import { hasReadyReplicas, isUpdateUnfinished, parseDeployment } from '../../base/kube/deployment.ts';
 import { recordFieldOwners } from '../../base/kube/field-owners.ts';
-import { DEPLOYMENT, REPLICA_SET } from '../../base/kube/objects.ts';
+import { parseLastReleaseAnnotation } from '../../base/kube/last-release.ts';
+import { DEPLOYMENT, type KubeObject, REPLICA_SET } from '../../base/kube/objects.ts';
 import { findManagingTool } from '../../base/kube/owner.ts';
 import { areTemplatesSameVersion, readReplicaSetTemplate } from '../../base/kube/pod-template.ts';
-import { createListRef, createObjectRef } from '../../base/kube/refs.ts';
+import { createListRef, createObjectRef, formatObjectRef } from '../../base/kube/refs.ts';
 import { getWorkloadPodTemplate, listWorkloadImages } from '../../base/kube/workloads.ts';
 import { listNamedDeployments } from '../../base/model/group.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -26,7 +27,14 @@ import {
   toRolloutSpec,
   type WholeReleasePlan,
 } from '../whole-release/plan.ts';
-import { canSkipErrors, findCanaryObstacle, mayGoWithoutCanary, withSkipAnalysisAdvice } from './canary-obstacles.ts';
+import {
+  canSkipErrors,
+  findCanaryObstacle,
+  isLackOfRoom,
+  mayGoWithoutCanary,
+  needsMoreRoom,
+  withSkipAnalysisAdvice,
+} from './canary-obstacles.ts';
 import type { DirectReleasePlan, ReleaseInput } from './release-input.ts';
 
 /** Returns stable with the version from `image`, `manifest` or its previous ReplicaSet, or null if there is none. */
@@ -42,9 +50,12 @@ const planStableUpdate = async (input: ReleaseInput, namespace: string): Promise
   return live && afterRelease && { ref, live, desired: afterRelease, afterRelease, request: null };
 };
 
-const planPodTemplateOnly = async (input: ReleaseInput, namespace: string): Promise<WholeReleasePlan | null> => {
+const planPodTemplateOnly = async (
+  input: ReleaseInput,
+  namespace: string,
+  item: PlannedObject | null,
+): Promise<WholeReleasePlan | null> => {
   const { spec, files, rolloutId } = input;
-  const item = await planStableUpdate(input, namespace);
   if (item?.live == null) return null;
   const { ref, live, afterRelease } = item;
   const plan: PlannedWholeRelease = {
@@ -119,6 +130,31 @@ const bringsNoNewVersion = async (
   });
 };
 
+/** Plans to complete a rollback that was killed or has halted. A new one would return to the version that it replaced. */
+export const planOpenRollback = async (
+  input: ReleaseInput,
+  live: KubeObject | null,
+): Promise<DirectReleasePlan | null> => {
+  if (input.spec.command !== 'rollback' || !live || !parseLastReleaseAnnotation(live).openRollback) return null;
+  const { name, namespace = '' } = live.metadata;
+  const ref = createObjectRef(DEPLOYMENT, namespace, name);
+  const release = await planPodTemplateOnly(input, namespace, {
+    ref,
+    live,
+    desired: live,
+    afterRelease: live,
+    request: null,
+  });
+  if (release === null) return null;
+  const message = 'An earlier rollback has already updated stable, and this run completes it.';
+  return {
+    kind: 'direct',
+    planned: { ...release, plan: toPlanWithoutCanary(release.plan, [name], release.canaries) },
+    obstacle: createFinding('stable-rolling-out', { where: formatObjectRef(ref), message }),
+    podTemplate: getWorkloadPodTemplate(live),
+  };
+};
+
 /** A whole release that was planned, and then rejected by a check. */
 export interface RejectedRelease {
   readonly planning: PlanningContext;
@@ -142,10 +178,11 @@ export const planWayOut = async (
       : rejection;
 
   const release = await (rejected === undefined
-    ? planPodTemplateOnly(input, namespace)
+    ? planPodTemplateOnly(input, namespace, await planStableUpdate(input, namespace))
     : withStableImages(input, rejected));
   if (release === null || release.canaries.length === 0) return rejection;
   const { canaries } = release;
+  if (spec.command !== 'rollback' && findings.some(isLackOfRoom) && canaries.some(needsMoreRoom)) return rejection;
   const isDeployedByUser = endsAtVerdict(spec) || spec.policy.until?.kind === 'promotion';
   if (!isDeployedByUser && !canaries.every((canary) => canUpdateStable(canary, spec))) return rejection;
   if (!canSkipErrors(release.warnings, spec)) return rejection;

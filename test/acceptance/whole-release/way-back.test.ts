@@ -108,6 +108,31 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
       }),
   );
 
+  test('a hotfix that asks for more than fits leaves stable alone', () =>
+    inTeam({ tool, installed, inputs }, async (team) => {
+      team.cluster.context.pace.maxPods = 0;
+      const hotfix = buildRoutedService('web', '2', { container: { resources: { requests: { cpu: '500' } } } });
+
+      expectEndedAs(await team.deploy(hotfix, FAST), 'rolled-back');
+
+      expect(team.readTags('web')).toEqual(['1']);
+    }));
+
+  test('the rollback of a hotfix that crashed without a canary restores its config too', () => {
+    const build = (tag: string) => [
+      buildConfigMapManifest('flags', { tag }),
+      ...buildRoutedService('web', tag, RECREATE),
+    ];
+    return inTeam({ ...options, installed: build('1') }, async (team) => {
+      expectEndedAs(await team.deploy(build('2-crash'), FAST), 'halted');
+
+      expectEndedAs(await team.release({ ...buildRollbackInputs(team), ...FAST }), 'promoted');
+
+      expect(team.readTags('web')).toEqual(['1']);
+      expect(team.cluster.get('v1', 'ConfigMap', 'shop', 'flags')?.['data']).toEqual({ tag: '1' });
+    });
+  });
+
   test('changed config reaches the pods without a canary', () => {
     const build = (mode: string) => [
       buildConfigMapManifest('settings', { MODE: mode }),
@@ -173,6 +198,45 @@ describe.each([...TEAM_TOOLS, 'image'] as const)('after a release with `%s`', (v
       expectTeamCleanedUp(team);
     }));
 
+  test('a rollback whose pods find no room stays red in a re-run and a new run, and is completed later', () =>
+    inTeam(options, async (team) => {
+      const rollback = { ...buildRollbackInputs(team), ...FAST };
+      expectEndedAs(await release(team, '2'), 'promoted');
+      team.cluster.context.pace.maxPods = 0;
+      for (const run of [buildNumberedRun(7), buildNumberedRun(7, { attempt: 2 }), buildNumberedRun(8)])
+        expectEndedAs(await team.release(rollback, run), 'halted');
+      team.cluster.context.pace.maxPods = null;
+      await waitMs(20_000);
+
+      expectEndedAs(await team.release(rollback, buildNumberedRun(9)), 'promoted');
+      expect(team.readTags('web')).toEqual(['1']);
+      expectEndedAs(await team.release(rollback, buildNumberedRun(10)), 'promoted');
+      expect(team.readTags('web')).toEqual(['2']);
+    }));
+
+  test.each([1, 2, 3, 4, 5])(
+    'a rollback without a canary that is killed at its write %i to stable is completed by its re-run',
+    (count) =>
+      inTeam({ ...options, hasOutage: true }, async (team) => {
+        const rollback = { ...buildRollbackInputs(team), ...FAST };
+        expectEndedAs(await release(team, '2', FAST), 'promoted');
+        editObject(team, team.object('Deployment', 'web'), (web) => Object.assign(web.spec as object, RECREATE.spec));
+        const die = new AbortController();
+        const serialize = (web?: KubeObject | null) => JSON.stringify([web?.spec, web?.metadata.annotations]);
+        let writes = 0;
+        team.cluster.context.store.listeners.add(({ object, before }) => {
+          if (object.kind === 'Deployment' && serialize(object) !== serialize(before) && ++writes === count)
+            die.abort();
+        });
+        await team.release(rollback, { ...buildNumberedRun(7), die: die.signal });
+        await waitMs(40_000);
+
+        const rerun = await team.release(rollback, buildNumberedRun(7, { attempt: 2 }));
+
+        expect([rerun.code, ...team.readTags('web')], rerun.outputs['reason']).toEqual([0, '1']);
+      }),
+  );
+
   test('only a fast rollback resumes a paused stable', () =>
     inTeam(options, async (team) => {
       expectEndedAs(await release(team, '2'), 'promoted');
@@ -223,6 +287,28 @@ describe('with `image`', () => {
       expect(team.readTags('web')).toEqual(['1']);
     }));
 
+  test('the rollback of a paused stable replaces the version that runs, and not an edit that reached no pod', () =>
+    inTeam(options, async (team) => {
+      await setImageByHand(team, '2');
+      editObject(team, team.object('Deployment', 'web'), (web) => Object.assign(web.spec as object, { paused: true }));
+      await setImageByHand(team, '1');
+
+      expectEndedAs(await team.release({ command: 'rollback', ...FAST }), 'promoted');
+
+      expect(team.readTags('web')).toEqual(['1']);
+    }));
+
+  test('a hotfix does not skip its canary because of `maxUnavailable`', () => {
+    const spec = { strategy: { rollingUpdate: { maxUnavailable: '100%' } } };
+    return inTeam({ ...options, installed: buildRoutedService('web', '1', { spec }) }, async (team) => {
+      expectFinding(
+        await team.release({ image: 'registry.example/web:2-crash', ...FAST }),
+        'strategy-max-unavailable',
+        'error',
+      );
+    });
+  });
+
   test('`followers` get a hotfix and its rollback without a canary', () => {
     const worker = buildDeploymentManifest('worker', '1', { container: { image: 'registry.example/web:1' } });
     return inTeam(
@@ -270,7 +356,7 @@ describe('with `image`', () => {
       const rollback = { command: 'rollback', ...FAST };
 
       expectEndedAs(await team.release(rollback, buildNumberedRun(7)), 'halted');
-      expectFinding(await team.release(rollback, buildNumberedRun(7, { attempt: 2 })), 'stable-unreachable', 'error');
+      expectEndedAs(await team.release(rollback, buildNumberedRun(7, { attempt: 2 })), 'halted');
 
       expect(team.readTags('web')).toEqual(['1']);
     }));

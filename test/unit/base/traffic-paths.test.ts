@@ -105,3 +105,19 @@ test("another app's working rule does not hide an outage", () => {
     { backend: { name: 'wbe' } },
   ]);
 });
+
+test.each([
+  ['public', true],
+  ['nginx', false],
+])('a renamed port breaks an Ingress of the class %s: %s', (ingressClassName, isBroken) => {
+  const spec = { ingressClassName, defaultBackend: { service: { name: 'web', port: { name: 'http' } } } };
+  const build = (name: string) =>
+    [
+      buildDeploymentManifest('web', '1', { container: { ports: [{ name: 'http', containerPort: 8080 }] } }),
+      buildServiceManifest('web', { ports: [{ name, port: 80, targetPort: 'http' }] }),
+      buildManifest('networking.k8s.io/v1', 'Ingress', 'web', { spec }),
+    ] as KubeObject[];
+  const live = { namespace: 'shop', routeKinds, objects: build('http') };
+
+  expect(listPathChanges(live, build('web'), []).some(breaksWorkingPath)).toBe(isBroken);
+});

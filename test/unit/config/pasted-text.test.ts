@@ -30,6 +30,7 @@ test.each([
   ['Markdown', 1, `${FENCE}yaml\n${MANIFEST}${FENCE}\n`],
   ['Markdown', 1, `~~~\n---\n${MANIFEST}`],
   ['Markdown', 16, `${MANIFEST}---\n${MANIFEST}${FENCE}\n`],
+  ['no-break', 7, MANIFEST.replace('  c', '\u00a0\u00a0c')],
   ['no-break', 4, MANIFEST.replaceAll('  ', '\u00a0\u00a0')],
   ...Object.entries({ apiVersion: 1, kind: 2, name: 4, a: 6, c: 7 }).map(([key, line]): [string, number, string] => [
     'no-break',

@@ -21,7 +21,8 @@ export const stableReachableCheck = defineRule({
     if (stable === null || target.service === null) return;
     const paths = followTrafficPaths({ namespace: target.namespace, routeKinds, objects });
     const [path] = listPathsInOutage(paths, stable.object, { route: null, service: target.service });
-    if (path !== undefined) report('stable-unreachable', aboutBrokenPath(path));
+    // The router itself reports a route without stable's Service.
+    if (path?.backend.name === target.service) report('stable-unreachable', aboutBrokenPath(path));
 
     // The files of a whole release show which port worked before. A rollback of only the pods cannot know that.
     if (spec.command !== 'rollback' || spec.wholeRelease !== undefined) return;

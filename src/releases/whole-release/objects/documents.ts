@@ -51,7 +51,8 @@ export const parseKubeObjects = (
     const { value, locate, documentText: source } = document.value;
     for (const { content, path } of listDocumentObjects(value)) {
       const missingField = findMissingRequiredField(content);
-      const pasted = missingField === null ? null : findPasteMistakeInHeader(document.value);
+      const hasStrayField = Object.keys(asRecord(content)).some((key) => key.startsWith('\u00a0'));
+      const pasted = missingField !== null || hasStrayField ? findPasteMistakeInHeader(document.value) : null;
       if (pasted !== null)
         return problem(`${formatManifestLocation(file, pasted.line, source)} cannot be read: ${pasted.message}`);
       if (missingField !== null)

@@ -5,6 +5,7 @@ import { getReplicaSetRevision, hasReadyReplicas, isUpdateUnfinished } from '../
 import {
   belongsToWholeRelease,
   buildLastRollbackFields,
+  hashRollbackTemplate,
   LAST_RELEASE_ANNOTATION,
   type LastRelease,
   parseLastReleaseAnnotation,
@@ -56,10 +57,10 @@ const writePodTemplate = (context: TaskContext, template: UnknownRecord): Promis
   const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | null> => {
     if (live === null) return null;
     const previous = parseLastReleaseAnnotation(live);
-    if (arePodTemplatesEqual(getWorkloadPodTemplate(live), template)) return null;
     const abandoned = await listStuckReplicaSets(context, live, template);
     const lastRelease: LastRelease = {
       ...(isRollbackPlan(plan) ? buildLastRollbackFields(previous, run) : pickRunAttempt(run)),
+      ...(isRollbackPlan(plan) && { openRollback: hashRollbackTemplate(template) }),
       ...(belongsToWholeRelease(live) && { templateOnlyAt: Math.round(wholeRelease.clock.now()) }),
       ...(previous.profile && { profile: previous.profile }),
       ...(abandoned.length > 0 && { abandoned }),
@@ -68,6 +69,20 @@ const writePodTemplate = (context: TaskContext, template: UnknownRecord): Promis
     return buildMergePatchRequest(stable, live, withSpecFields(annotated, { template }));
   };
   return writeWithRetry(context, stable, buildRequest, `Updated ${formatObjectName(stable)}`);
+};
+
+const closeRollback = (context: TaskContext): Promise<TaskResult> => {
+  const { stable } = context;
+  const buildRequest = (live: KubeObject | null): WriteRequest | null => {
+    const { openRollback, ...lastRelease } = parseLastReleaseAnnotation(live);
+    if (live === null || openRollback === undefined) return null;
+    return buildMergePatchRequest(
+      stable,
+      live,
+      withAddedAnnotations(live, { [LAST_RELEASE_ANNOTATION]: JSON.stringify(lastRelease) }),
+    );
+  };
+  return writeWithRetry(context, stable, buildRequest, 'The rollback is complete');
 };
 
 export const listResumeTasks = (context: TaskContext): readonly Task[] =>
@@ -86,4 +101,5 @@ export const listPodTemplateTasks = (context: TaskContext, template: UnknownReco
   buildHandOverTask(context, 'clean-up'),
   buildAwaitReadyTask(context, context.stable, 'release-incomplete'),
   ...listVerifyTrafficTasks(context),
+  { key: 'close-rollback', run: () => closeRollback(context) },
 ];

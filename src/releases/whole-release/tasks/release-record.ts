@@ -128,7 +128,7 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
  * kill between two patches would undo a finished rollback. A rollout writes this annotation when it ends.
  */
 const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject): Record<string, string> => {
-  const { rollbackRunId, ...previous } = parseLastReleaseAnnotation(live);
+  const { rollbackRunId, openRollback: _replaced, ...previous } = parseLastReleaseAnnotation(live);
   if (run.order === undefined && rollbackRunId === undefined && !isRollbackPlan(plan)) return {};
   const fields = isRollbackPlan(plan) ? buildLastRollbackFields(previous, run) : { releasedBy: pickRunAttempt(run) };
   return { [LAST_RELEASE_ANNOTATION]: JSON.stringify({ ...previous, ...fields }) };
@@ -152,7 +152,7 @@ const listLastReleaseHolders = async (
 };
 
 /** The moments at which a release writes its record. Each name is also the key of its task. */
-type RecordStage = 'announce-rollback' | 'record' | 'complete';
+type RecordStage = 'announce-rollback' | 'announce' | 'record' | 'complete';
 
 const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Promise<TaskResult> => {
   const isComplete = stage === 'complete';
@@ -186,8 +186,13 @@ const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Pr
         (record?.isComplete && record.rollbackRecords?.some((other) => other.name === index.value?.metadata.name))
       )
         return null;
+      // A record with a pod template holds only while stable has it. This one must survive the update that follows.
+      const precedesUpdate = context.skipsCanary && (stage === 'announce' || stage === 'announce-rollback');
       const annotations = {
-        [RELEASE_RECORD_ANNOTATION]: JSON.stringify(buildRecord(live)),
+        [RELEASE_RECORD_ANNOTATION]: JSON.stringify({
+          ...buildRecord(live),
+          ...(precedesUpdate && { template: undefined }),
+        }),
         ...(holders.value.includes(name) && buildLastReleaseAnnotation(context, live)),
       };
       return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations));

@@ -2,6 +2,7 @@
 // `helm`, `apply`, `followers` or `migrations` input.
 
 import { isSameConfig } from '../../../base/kube/config-names.ts';
+import { toRefKey } from '../../../base/kube/identity.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import { isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
@@ -227,13 +228,16 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: WholeRelease
   const possibleNewHooks = context.plan.changes.filter(
     ({ action }) => action === 'delete' && helm?.rollbackTo !== undefined,
   );
+  const updatingStables = (context.updatingStables ?? []).filter(
+    (stable) => !listChangesInPhases(context, 'last').some(({ ref }) => toRefKey(ref) === toRefKey(stable)),
+  );
   const lateJobTasks = listMigrationPhaseTasks(context, 'after');
   const failureTasks: Task[] = [];
   if (haltMessage !== undefined)
     failureTasks.push({ key: 'unrestored', run: async () => createTaskFailure('release-incomplete', haltMessage) });
   return [
     ...listSaveReplacedObjectsTasks(context, 'finish', listChangeWrites(context, recordedChanges)),
-    recordTask,
+    context.skipsCanary ? buildWriteReleaseRecordTask(context, 'announce') : recordTask,
     // New hooks are deleted before any wait, because a run that completes a halted rollback cannot list them.
     ...possibleNewHooks.map(({ ref }) => buildDeleteNewHookTask(context, ref)),
     ...listDeleteFailedUpgradeObjectTasks(context),
@@ -241,8 +245,11 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: WholeRelease
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
+    ...(context.skipsCanary ? [recordTask] : []),
     ...listResumeTasks(context),
-    ...listWorkloadsToAwait(awaitedChanges).map((ref) => buildAwaitReadyTask(context, ref, 'release-incomplete')),
+    ...withoutDuplicateRefs([...listWorkloadsToAwait(awaitedChanges), ...updatingStables]).map((ref) =>
+      buildAwaitReadyTask(context, ref, 'release-incomplete'),
+    ),
     ...listChangesInPhases(context, 'last')
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),

@@ -19,8 +19,12 @@ export interface TaskContext {
   /** True while the early writes are undone after a canary that has passed, with `until: verdict`. */
   readonly hasPassed?: boolean;
   readonly readyTimeoutMs: Ms;
+  /** True if stable's pods change although no canary runs. */
+  readonly skipsCanary?: boolean;
   /** The paused Deployments that a fast rollback or a hotfix resumes, once they have its version. */
   readonly pausedStables?: readonly ObjectRef[];
+  /** The named Deployments in the middle of an earlier update. Their old pods may be the only ones that serve. */
+  readonly updatingStables?: readonly ObjectRef[];
   /** The rollout's plan, or null for a release without a canary. */
   readonly rolloutPlan: Plan | null;
   /** The workflow run that started the release. */

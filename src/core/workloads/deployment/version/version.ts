@@ -13,7 +13,7 @@ import {
 } from '../../../../base/kube/pod-template.ts';
 import { withoutConfigVersion, withoutRestartMarkers } from '../../../../base/kube/restarts.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
-import { withWorkloadImages } from '../../../../base/kube/workloads.ts';
+import { getWorkloadPodTemplate, withWorkloadImages } from '../../../../base/kube/workloads.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
 import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
 import { asRecord, toJson } from '../../../../base/util/shape.ts';
@@ -57,9 +57,12 @@ const reportNoPreviousRevision = (discovery: Discovery, stable: Deployment, repo
  */
 export const findPreviousReplicaSet = (stable: KubeObject, replicaSets: readonly KubeObject[]): KubeObject | null => {
   const { abandoned = [] } = parseLastReleaseAnnotation(stable);
-  const template = asRecord(asRecord(stable['spec'])['template']);
-  const [newest] = replicaSets
-    .filter((replicaSet) => getControllerUid(replicaSet) === stable.metadata.uid)
+  const own = replicaSets.filter((replicaSet) => getControllerUid(replicaSet) === stable.metadata.uid);
+  // An edit of a paused Deployment reaches no pod, so the version to undo is the one that runs.
+  const [running, ...others] = own.filter(({ spec }) => asRecord(spec)['replicas'] !== 0);
+  const isHeldBack = asRecord(stable['spec'])['paused'] === true && running !== undefined && others.length === 0;
+  const template = isHeldBack ? readReplicaSetTemplate(running) : getWorkloadPodTemplate(stable);
+  const [newest] = own
     .filter(({ metadata }) => !abandoned.includes(metadata.name))
     .filter((replicaSet) => !areTemplatesSameVersion(readReplicaSetTemplate(replicaSet), template))
     .sort(
