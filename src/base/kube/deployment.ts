@@ -158,6 +158,9 @@ export const findUpdateCompletionTime = (deployment: KubeObject): Ms | null => {
 
 /** True if the last update has begun, but never had all its pods available. */
 export const isUpdateUnfinished = (deployment: KubeObject): boolean => {
+  // If a quota refuses the first pod of a reused ReplicaSet, the condition still describes the update before it.
+  const { status } = parseDeployment(deployment);
+  if (status.replicas > status.updated) return true;
   const { reason } = findStatusCondition(deployment['status'], 'Progressing') ?? {};
   return ['NewReplicaSetCreated', 'FoundNewReplicaSet', 'ReplicaSetUpdated', 'ProgressDeadlineExceeded'].includes(
     String(reason),

@@ -20,7 +20,7 @@ import type { RunInfo } from '../../base/model/plan.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { rejectWithFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
-import { describeObjectChanges } from '../../base/model/whole-release.ts';
+import { describeObjectChanges, isRollbackPlan } from '../../base/model/whole-release.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import { type JobDependencies, runWhileHoldingLease } from '../../core/rollout/run.ts';
@@ -119,7 +119,7 @@ const buildTaskContextWithoutCanary = (
   skipsCanary: planned.canaries.length > 0,
   pausedStables: planned.canaries.filter(({ stable }) => parseDeployment(stable).paused).map(({ ref }) => ref),
   updatingStables: planned.namedDeployments
-    .filter(({ live }) => live && isUpdateUnfinished(live))
+    .filter(({ live }) => live && (isRollbackPlan(planned.plan) || isUpdateUnfinished(live)))
     .map(({ ref }) => ref),
   rolloutPlan: null,
   run: input.run,

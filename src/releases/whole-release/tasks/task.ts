@@ -23,7 +23,7 @@ export interface TaskContext {
   readonly skipsCanary?: boolean;
   /** The paused Deployments that a fast rollback or a hotfix resumes, once they have its version. */
   readonly pausedStables?: readonly ObjectRef[];
-  /** The named Deployments in the middle of an earlier update. Their old pods may be the only ones that serve. */
+  /** The named Deployments that may be in the middle of an earlier update. Their old pods may be the only ones that serve. */
   readonly updatingStables?: readonly ObjectRef[];
   /** The rollout's plan, or null for a release without a canary. */
   readonly rolloutPlan: Plan | null;
