@@ -244,7 +244,7 @@ export const wholeReleaseSchema = z.object({
       /** In a rollback, the digest of the release whose rollback record corrects the revision in `rollbackTo`. */
       undoneDigest: textSchema.exactOptional(),
       /**
-       * True if Helm runs last, because the chart contains the route or the autoscaler, or removes stable's Service or
+       * True if Helm runs last, because the chart has the route or the autoscaler, or removes stable's pods, Service or
        * one of its ports. Read it with `isHelmPlannedLast`. The key keeps the name under which it is saved.
        */
       runsLast: flagSchema,

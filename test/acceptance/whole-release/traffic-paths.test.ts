@@ -112,6 +112,20 @@ test('removing the route is released, and reported as that', () =>
     expect(release.summary.split('\n')[0]).toContain('web has no route any more');
   }));
 
+test('a chart without its route can scale to 0', () =>
+  inTeam(
+    { tool: 'helm', installed: installed.slice(0, 2), others: installed.slice(2), inputs, hasOutage: true },
+    async (team) => {
+      expectEndedAs(
+        await team.deploy(buildRoutedService('web', '2', { spec: { replicas: 0 } }).slice(0, 2)),
+        'promoted',
+      );
+
+      expect(team.object('Deployment', 'web').spec).toMatchObject({ replicas: 0 });
+      expectTeamCleanedUp(team);
+    },
+  ));
+
 test('a chart that drops the Service of a route outside it is rejected', () =>
   inTeam({ tool: 'helm', installed: installed.slice(0, 2), others: installed.slice(2), inputs }, async (team) => {
     expectFinding(

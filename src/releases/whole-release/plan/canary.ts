@@ -144,10 +144,13 @@ const buildMemberWholeReleasePlan = (
   const canary = canaries.find(({ ref }) => ref.name === member.plan.target.deployment);
   const portChanges = canary === undefined ? [] : listPortChanges(items, canary.stable);
   const scaleUps = canary === undefined ? [] : listScaleUps(releasePlan, canary, member.cache);
-  const runsHelmLast = members.some(
-    ({ plan: { helmOwnsRoute, target } }) =>
-      helmOwnsRoute || canaries.some(({ stable }) => removesRouteBackend(releasePlan, target, stable)),
-  );
+  // Traffic could not return to a stable that Helm has already scaled to 0.
+  const runsHelmLast =
+    plan.outOfService !== undefined ||
+    members.some(
+      ({ plan: { helmOwnsRoute, target } }) =>
+        helmOwnsRoute || canaries.some(({ stable }) => removesRouteBackend(releasePlan, target, stable)),
+    );
   const movesPort = canaries.some(
     ({ stable }) => listPortChanges(items, stable).flatMap(listTargetPortMoves).length > 0,
   );

@@ -108,6 +108,14 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     }),
   ),
   {
+    name: 'scaled-to-zero',
+    tools: HELM,
+    layout: { hasRoutesInFiles: false },
+    steps: [
+      { kind: 'incident', version: buildVersion(1, { fault: 'zero-replicas' }), by: 'action', wayOut: 'rollback' },
+    ],
+  },
+  {
     name: 'killed-after-rollback',
     tools: APPLY_AND_HELM,
     steps: [
