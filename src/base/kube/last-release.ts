@@ -14,6 +14,7 @@ import {
 } from '../util/shape.ts';
 import { ANNOTATION_PREFIX, computeShortHash } from './fencing-tokens.ts';
 import type { KubeObject } from './objects.ts';
+import { withoutRestartMarkers } from './restarts.ts';
 import { getWorkloadPodTemplate } from './workloads.ts';
 
 export const LAST_RELEASE_ANNOTATION = `${ANNOTATION_PREFIX}last-release`;
@@ -48,8 +49,10 @@ const parseRunAttempt = ({ order, attempt, step }: UnknownRecord): RunAttempt =>
   };
 };
 
-export const hashRollbackTemplate = (template: UnknownRecord): string =>
-  computeShortHash(toCanonicalJson(template['spec']));
+export const hashRollbackTemplate = (template: UnknownRecord): string => {
+  const { labels = {}, annotations = {} } = asRecord(asRecord(withoutRestartMarkers(template))['metadata']);
+  return computeShortHash(toCanonicalJson([labels, annotations, template['spec']]));
+};
 
 /** Anyone with write access can change the last-release annotation, so an invalid value is treated as absent. */
 export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelease => {

@@ -52,7 +52,7 @@ export const canSkipErrors = (findings: readonly Finding[], spec: Spec): boolean
 /** Returns the first error that rules out a canary, unless another one rules out the release. */
 export const findCanaryObstacle = (findings: readonly Finding[], spec: Spec): Finding | null => {
   if (!canSkipErrors(findings, spec)) return null;
-  // This rule is about the promotion. A canary can still keep a hotfix that crashes from taking stable's only pod.
+  // This rule is about the promotion. Its own advice gives a hotfix a canary, so that a crash does not take stable down.
   const needsCanary = ({ rule }: Finding): boolean =>
     rule === 'strategy-max-unavailable' && spec.command !== 'rollback' && !endsAtVerdict(spec);
   return findings.find((finding) => isCanaryObstacle(finding, spec) && !needsCanary(finding)) ?? null;
@@ -84,7 +84,7 @@ export const isLackOfRoom = ({ rule, severity }: Finding): boolean =>
   severity === 'error' && (rule === 'node-capacity' || rule === 'quota-exceeded');
 
 /** True if the new version itself may be why its pods do not fit, as after `cpu: 500` for `500m`. */
-export const needsMoreRoom = ({ stable, stableAfterRelease }: PlannedCanary): boolean => {
+export const needsMoreRoom = ({ stable, stableAfterRelease }: PlannedCanary, error: Finding): boolean => {
   const oldSpec = getPodSpec(getWorkloadPodTemplate(stable));
   const newSpec = getPodSpec(getWorkloadPodTemplate(stableAfterRelease ?? stable));
   const serializePlacement = ({ affinity, nodeSelector }: typeof oldSpec): string =>
@@ -93,7 +93,13 @@ export const needsMoreRoom = ({ stable, stableAfterRelease }: PlannedCanary): bo
     [...computePodResources(newSpec)[kind]].some(
       ([name, amount]) => amount > (computePodResources(oldSpec)[kind].get(name) ?? 0),
     );
-  return hasGrown('requests') || hasGrown('limits') || serializePlacement(oldSpec) !== serializePlacement(newSpec);
+  // The scheduler ignores limits.
+  const isQuota = error.rule === 'quota-exceeded' || error.message.includes('exceeded quota');
+  return (
+    hasGrown('requests') ||
+    (isQuota && hasGrown('limits')) ||
+    serializePlacement(oldSpec) !== serializePlacement(newSpec)
+  );
 };
 
 /** Adds the way out to the first error. It precedes a snippet, which must end the advice. */

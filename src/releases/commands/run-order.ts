@@ -58,11 +58,18 @@ export const skipRepeatedRollback = (
     run.order === undefined
       ? isWorkflowRerun(run) && lastRelease.rollbackRunId === run.id
       : isLaterAttemptOfStep(run, lastRelease);
-  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isRerun) return null;
-  if (lastRelease.openRollback !== undefined) return null;
+  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || lastRelease.openRollback !== undefined)
+    return null;
+  const skip = (by: string): RunOutcome => {
+    const text = `${by} already rolled stable back. To roll back again, start a new run`;
+    return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
+  };
+  const { order } = lastRelease;
+  if (isWorkflowRerun(run) && order && run.order?.workflow === order.workflow && run.order.number < order.number)
+    return skip('A later run');
+  if (!isRerun) return null;
   // A re-run of all jobs releases the version again before it gets to the rollback.
   const { releasedBy = {}, attempt = 1 } = lastRelease;
   if (isSameWorkflowRun(run, releasedBy) && (releasedBy.attempt ?? 1) > attempt) return null;
-  const text = 'An earlier attempt of this job already rolled stable back. To roll back again, start a new run';
-  return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
+  return skip('An earlier attempt of this job');
 };

@@ -130,14 +130,21 @@ const bringsNoNewVersion = async (
   });
 };
 
+type WayOut = DirectReleasePlan | Extract<PreflightResult, { readonly kind: 'rejected' }>;
+
 /** Plans to complete a rollback that was killed or has halted. A new one would return to the version that it replaced. */
-export const planOpenRollback = async (
-  input: ReleaseInput,
-  live: KubeObject | null,
-): Promise<DirectReleasePlan | null> => {
+export const planOpenRollback = async (input: ReleaseInput, live: KubeObject | null): Promise<WayOut | null> => {
   if (input.spec.command !== 'rollback' || !live || !parseLastReleaseAnnotation(live).openRollback) return null;
   const { name, namespace = '' } = live.metadata;
   const ref = createObjectRef(DEPLOYMENT, namespace, name);
+  const where = formatObjectRef(ref);
+  if (parseDeployment(live).paused && !input.spec.skipsAnalysis) {
+    const advice = 'To resume it and complete the rollback, set `skip-analysis: true`.';
+    return {
+      kind: 'rejected',
+      findings: [createFinding('stable-paused', { where, message: `${where} is paused.`, advice })],
+    };
+  }
   const release = await planPodTemplateOnly(input, namespace, {
     ref,
     live,
@@ -150,7 +157,7 @@ export const planOpenRollback = async (
   return {
     kind: 'direct',
     planned: { ...release, plan: toPlanWithoutCanary(release.plan, [name], release.canaries) },
-    obstacle: createFinding('stable-rolling-out', { where: formatObjectRef(ref), message }),
+    obstacle: createFinding('stable-rolling-out', { where, message }),
     podTemplate: getWorkloadPodTemplate(live),
   };
 };
@@ -167,7 +174,7 @@ export const planWayOut = async (
   namespace: string,
   findings: readonly Finding[],
   rejected?: RejectedRelease,
-): Promise<DirectReleasePlan | Extract<PreflightResult, { readonly kind: 'rejected' }>> => {
+): Promise<WayOut> => {
   const { spec } = input;
   const rejection = { kind: 'rejected', findings } as const;
   const rejectionWithAdvice = { ...rejection, findings: withSkipAnalysisAdvice(findings, spec) };
@@ -182,7 +189,11 @@ export const planWayOut = async (
     : withStableImages(input, rejected));
   if (release === null || release.canaries.length === 0) return rejection;
   const { canaries } = release;
-  if (spec.command !== 'rollback' && findings.some(isLackOfRoom) && canaries.some(needsMoreRoom)) return rejection;
+  if (
+    spec.command !== 'rollback' &&
+    findings.filter(isLackOfRoom).some((error) => canaries.some((canary) => needsMoreRoom(canary, error)))
+  )
+    return rejection;
   const isDeployedByUser = endsAtVerdict(spec) || spec.policy.until?.kind === 'promotion';
   if (!isDeployedByUser && !canaries.every((canary) => canUpdateStable(canary, spec))) return rejection;
   if (!canSkipErrors(release.warnings, spec)) return rejection;

@@ -209,6 +209,7 @@ describe.each([...TEAM_TOOLS, 'image'] as const)('after a release with `%s`', (v
       await waitMs(20_000);
 
       expectEndedAs(await team.release(rollback, buildNumberedRun(9)), 'promoted');
+      expectEndedAs(await team.release(rollback, buildNumberedRun(8, { attempt: 2 })), 'unchanged');
       expect(team.readTags('web')).toEqual(['1']);
       expectEndedAs(await team.release(rollback, buildNumberedRun(10)), 'promoted');
       expect(team.readTags('web')).toEqual(['2']);
@@ -308,6 +309,25 @@ describe('with `image`', () => {
       );
     });
   });
+
+  test('a halted rollback needs `skip-analysis` once stable is paused, and is forgotten after an edit of the pods', () =>
+    inTeam({ ...options, hasOutage: true }, async (team) => {
+      const editSpec = (edit: (spec: { paused: boolean; template: { metadata: object } }) => void) =>
+        editObject(team, team.object('Deployment', 'web'), (web) => edit(web.spec as never));
+      await setImageByHand(team, '2');
+      team.cluster.apply(BROKEN_PATHS.selector);
+      expectEndedAs(await team.release({ command: 'rollback' }), 'halted');
+      team.cluster.apply(installed.slice(1));
+
+      editSpec((spec) => Object.assign(spec, { paused: true }));
+      expectFinding(await team.release({ command: 'rollback' }), 'stable-paused', 'error');
+
+      editSpec((spec) => Object.assign(spec, { paused: false }));
+      editSpec(({ template }) => Object.assign(template.metadata, { annotations: { sidecar: 'on' } }));
+      await waitMs(20_000);
+      expectEndedAs(await team.release({ command: 'rollback' }), 'promoted');
+      expect(JSON.stringify(team.object('Deployment', 'web').spec)).not.toContain('sidecar');
+    }));
 
   test('`followers` get a hotfix and its rollback without a canary', () => {
     const worker = buildDeploymentManifest('worker', '1', { container: { image: 'registry.example/web:1' } });

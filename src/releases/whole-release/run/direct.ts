@@ -108,6 +108,10 @@ export const applyWithoutCanary = async (
     const tasks = listTasksForReleasePhase(context, step, NO_WHOLE_RELEASE_PROGRESS, false);
     const { stopReason, progress } = await runReleaseTasksUntilDone(context, tasks, options, giveUpAt);
     startTimes = { ...startTimes, ...progress.startTimes };
+    // An announced record has no pod template, and would hold for whatever another tool deploys next.
+    const { finishedTasks } = progress;
+    if (finishedTasks.includes('announce') && !finishedTasks.includes('record') && stopReason?.code !== 'lock-lost')
+      await buildWriteReleaseRecordTask(context, 'record').run(0);
     return stopReason;
   };
   const prepareFailure = await runPhase('prepare');
