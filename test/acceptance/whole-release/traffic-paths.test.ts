@@ -150,3 +150,18 @@ test('an `image` release fails if another client breaks the target port during i
     expect((await running).result).toMatchObject({ status: 'halted', reasonCode: 'release-incomplete' });
     expectTeamCleanedUp(team);
   }));
+
+test('`prune` retires a component, and warns of the route that stays', () => {
+  const blog = buildRoutedService('blog', '1');
+  for (const { metadata } of blog) metadata.labels = { team: 'shop' };
+  return inTeam({ tool: 'apply', installed: [...installed, ...blog], inputs, hasOutage: true }, async (team) => {
+    const files = installed.map((object) => ({
+      ...object,
+      metadata: { ...object.metadata, labels: { team: 'shop' } },
+    }));
+    const release = await team.deploy(files, { prune: 'team=shop' });
+
+    expectEndedAs(release, 'promoted');
+    expectFinding(release, 'traffic-path-broken', 'warning', 'HTTPRoute blog');
+  });
+});

@@ -74,12 +74,13 @@ export const planTrafficCheck = async (
   const changes = listPathChanges(live, objects, config);
   const after = changes.map(({ path }) => path);
 
-  // A chart often keeps the Service of a component that is turned off.
-  const losesItsWorkload = ({ path, predecessor }: PathChange): boolean =>
-    !isRoutedPath(path) && predecessor?.pods.every(({ owner }) => planned.get(toObjectKey(owner)) === null) === true;
-  const broken = changes
-    .filter((change) => breaksWorkingPath(change) && !losesItsWorkload(change))
-    .map(({ path }) => path);
+  // A chart often keeps the Service of a component that is turned off, and `prune` deletes no route but an Ingress.
+  const isLeftOver = ({ path, predecessor }: PathChange): boolean => {
+    if (!predecessor?.pods.every(({ owner }) => planned.get(toObjectKey(owner)) === null)) return false;
+    const isInFiles = items.some(({ ref }) => toRefKey(ref) === toObjectKey(path.entry));
+    return !isRoutedPath(path) || (plan.via === 'apply' && !isInFiles && predecessor.pods.length > 0);
+  };
+  const broken = changes.filter((change) => breaksWorkingPath(change) && !isLeftOver(change)).map(({ path }) => path);
   const isFastRollback = spec.command === 'rollback' && spec.skipsAnalysis === true;
   for (const [, [path]] of Map.groupBy(broken, ({ fault }) => fault))
     if (path !== undefined)
@@ -104,7 +105,7 @@ export const planTrafficCheck = async (
     mustGoOn && !hasRoute && outage.length === 0 && (spec.route?.kind ?? 'objects') === 'objects';
   for (const { path, predecessor } of changes) {
     if (path.fault === null || !isRoutedPath(path) || outage.includes(path) || broken.includes(path)) continue;
-    if (predecessor === undefined || mayHaveLostRoute)
+    if (predecessor === undefined || isPathWorking(predecessor) || mayHaveLostRoute)
       report('traffic-path-broken', { ...aboutBrokenPath(path, 'would fail'), severity: 'warning' });
   }
 

@@ -78,6 +78,12 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     steps: [release(1, { search: 'finder' }), ROLLBACK],
   },
   {
+    name: 'retired-service',
+    tools: APPLY_AND_HELM,
+    installed: { search: 'search' },
+    steps: [release(1, { search: null }), ROLLBACK],
+  },
+  {
     name: 'short-helm-history',
     tools: HELM,
     layout: { helmFlags: ['--history-max=2'] },
