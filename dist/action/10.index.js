@@ -4446,8 +4446,8 @@ const convertAllReleases = (migrationSources, request) => {
 
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
-// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 165 modules
-var compose = __webpack_require__(82586);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 166 modules
+var compose = __webpack_require__(86624);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/configure.js
 var configure = __webpack_require__(4645);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/early-warnings.js
