@@ -50,8 +50,9 @@ const parseRunAttempt = ({ order, attempt, step }: UnknownRecord): RunAttempt =>
 };
 
 export const hashRollbackTemplate = (template: UnknownRecord): string => {
-  const { labels = {}, annotations = {} } = asRecord(asRecord(withoutRestartMarkers(template))['metadata']);
-  return computeShortHash(toCanonicalJson([labels, annotations, template['spec']]));
+  const { metadata, spec } = asRecord(withoutRestartMarkers(template));
+  const { labels = {}, annotations = {} } = asRecord(metadata);
+  return computeShortHash(toCanonicalJson([labels, annotations, spec]));
 };
 
 /** Anyone with write access can change the last-release annotation, so an invalid value is treated as absent. */

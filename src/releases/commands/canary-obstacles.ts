@@ -52,7 +52,7 @@ export const canSkipErrors = (findings: readonly Finding[], spec: Spec): boolean
 /** Returns the first error that rules out a canary, unless another one rules out the release. */
 export const findCanaryObstacle = (findings: readonly Finding[], spec: Spec): Finding | null => {
   if (!canSkipErrors(findings, spec)) return null;
-  // This rule is about the promotion. Its own advice gives a hotfix a canary, so that a crash does not take stable down.
+  // This rule is about the promotion. A hotfix stays rejected, because without a canary its crash would take stable down.
   const needsCanary = ({ rule }: Finding): boolean =>
     rule === 'strategy-max-unavailable' && spec.command !== 'rollback' && !endsAtVerdict(spec);
   return findings.find((finding) => isCanaryObstacle(finding, spec) && !needsCanary(finding)) ?? null;

@@ -64,12 +64,18 @@ export const skipRepeatedRollback = (
     const text = `${by} already rolled stable back. To roll back again, start a new run`;
     return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
   };
-  const { order } = lastRelease;
-  if (isWorkflowRerun(run) && order && run.order?.workflow === order.workflow && run.order.number < order.number)
+  const { order, releasedBy = {}, attempt = 1 } = lastRelease;
+  const hasJustReleased = isSameWorkflowRun(run, releasedBy) && releasedBy.attempt === run.attempt;
+  if (
+    isWorkflowRerun(run) &&
+    !hasJustReleased &&
+    order &&
+    run.order?.workflow === order.workflow &&
+    run.order.number < order.number
+  )
     return skip('A later run');
   if (!isRerun) return null;
   // A re-run of all jobs releases the version again before it gets to the rollback.
-  const { releasedBy = {}, attempt = 1 } = lastRelease;
   if (isSameWorkflowRun(run, releasedBy) && (releasedBy.attempt ?? 1) > attempt) return null;
   return skip('An earlier attempt of this job');
 };

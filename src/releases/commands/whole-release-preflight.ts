@@ -39,7 +39,7 @@ import {
 import { CREATED_BY_ANNOTATION, repairFieldManagers, withoutAnnotationKeys } from '../whole-release/run.ts';
 import type { DirectReleasePlan, ReleaseInput } from './release-input.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
-import { planOpenRollback, planWayOut } from './without-canary.ts';
+import { listPausedRollbacks, planOpenRollback, planWayOut, RESUME_ROLLBACK_ADVICE } from './without-canary.ts';
 
 /** The plans of a release's canaries. The first one leads. */
 export interface CanaryPlans {
@@ -163,6 +163,8 @@ const planWithoutCanary = (planning: PlanningContext, releasePlan: WholeReleaseP
   const { namedDeployments, plan, hasChanges } = releasePlan;
   const findings = collectFindings((report) => {
     for (const deployment of namedDeployments) checkReleasedByOtherStep(planning, deployment, releasePlan, report);
+    for (const where of spec.skipsAnalysis ? [] : listPausedRollbacks(releasePlan).map(formatObjectRef))
+      report('stable-paused', { where, message: `${where} is paused.`, advice: RESUME_ROLLBACK_ADVICE });
   });
   const warnings = [...releasePlan.warnings, ...applyAllowInput(findings, spec.clusterOptions.allow)];
   if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };

@@ -32,6 +32,7 @@ import type { DirectReleasePlan } from './release-input.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
 import { verifyNamedDeployments } from './verify-stable.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
+import { listPausedRollbacks } from './without-canary.ts';
 
 export interface WholeReleaseInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
   readonly spec: Spec;
@@ -117,7 +118,10 @@ const buildTaskContextWithoutCanary = (
   rolloutId: input.rolloutId,
   readyTimeoutMs: input.spec.readyTimeoutMs,
   skipsCanary: planned.canaries.length > 0,
-  pausedStables: planned.canaries.filter(({ stable }) => parseDeployment(stable).paused).map(({ ref }) => ref),
+  pausedStables:
+    planned.canaries.length === 0
+      ? listPausedRollbacks(planned)
+      : planned.canaries.filter(({ stable }) => parseDeployment(stable).paused).map(({ ref }) => ref),
   updatingStables: planned.namedDeployments
     .filter(({ live }) => live && (isRollbackPlan(planned.plan) || isUpdateUnfinished(live)))
     .map(({ ref }) => ref),

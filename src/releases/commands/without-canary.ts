@@ -9,12 +9,12 @@ import { parseLastReleaseAnnotation } from '../../base/kube/last-release.ts';
 import { DEPLOYMENT, type KubeObject, REPLICA_SET } from '../../base/kube/objects.ts';
 import { findManagingTool } from '../../base/kube/owner.ts';
 import { areTemplatesSameVersion, readReplicaSetTemplate } from '../../base/kube/pod-template.ts';
-import { createListRef, createObjectRef, formatObjectRef } from '../../base/kube/refs.ts';
+import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
 import { getWorkloadPodTemplate, listWorkloadImages } from '../../base/kube/workloads.ts';
 import { listNamedDeployments } from '../../base/model/group.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { endsAtVerdict } from '../../base/model/until-verdict.ts';
-import type { PlannedWholeRelease } from '../../base/model/whole-release.ts';
+import { isRollbackPlan, type PlannedWholeRelease } from '../../base/model/whole-release.ts';
 import { findPreviousReplicaSet, findReleasedStable } from '../../core/workloads/new-version.ts';
 import type { PreflightResult } from '../../preflight/preflight.ts';
 import { buildWorkloadRequest, resolvePodTemplateByDryRun } from '../../preflight/workload-request.ts';
@@ -130,6 +130,14 @@ const bringsNoNewVersion = async (
   });
 };
 
+export const RESUME_ROLLBACK_ADVICE = 'To resume it and complete the rollback, set `skip-analysis: true`.';
+
+/** Lists the named Deployments that were paused before a rollback had replaced their pods. */
+export const listPausedRollbacks = ({ plan, namedDeployments }: WholeReleasePlan): readonly ObjectRef[] =>
+  namedDeployments
+    .filter(({ live }) => isRollbackPlan(plan) && live && parseDeployment(live).paused && isUpdateUnfinished(live))
+    .map(({ ref }) => ref);
+
 type WayOut = DirectReleasePlan | Extract<PreflightResult, { readonly kind: 'rejected' }>;
 
 /** Plans to complete a rollback that was killed or has halted. A new one would return to the version that it replaced. */
@@ -139,10 +147,11 @@ export const planOpenRollback = async (input: ReleaseInput, live: KubeObject | n
   const ref = createObjectRef(DEPLOYMENT, namespace, name);
   const where = formatObjectRef(ref);
   if (parseDeployment(live).paused && !input.spec.skipsAnalysis) {
-    const advice = 'To resume it and complete the rollback, set `skip-analysis: true`.';
     return {
       kind: 'rejected',
-      findings: [createFinding('stable-paused', { where, message: `${where} is paused.`, advice })],
+      findings: [
+        createFinding('stable-paused', { where, message: `${where} is paused.`, advice: RESUME_ROLLBACK_ADVICE }),
+      ],
     };
   }
   const release = await planPodTemplateOnly(input, namespace, {

@@ -205,6 +205,8 @@ describe.each([...TEAM_TOOLS, 'image'] as const)('after a release with `%s`', (v
       team.cluster.context.pace.maxPods = 0;
       for (const run of [buildNumberedRun(7), buildNumberedRun(7, { attempt: 2 }), buildNumberedRun(8)])
         expectEndedAs(await team.release(rollback, run), 'halted');
+      editObject(team, team.object('Deployment', 'web'), (web) => Object.assign(web.spec as object, { paused: true }));
+      expectFinding(await team.release(buildRollbackInputs(team)), 'stable-paused', 'error');
       team.cluster.context.pace.maxPods = null;
       await waitMs(20_000);
 

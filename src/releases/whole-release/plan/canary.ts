@@ -144,7 +144,7 @@ const buildMemberWholeReleasePlan = (
   const canary = canaries.find(({ ref }) => ref.name === member.plan.target.deployment);
   const portChanges = canary === undefined ? [] : listPortChanges(items, canary.stable);
   const scaleUps = canary === undefined ? [] : listScaleUps(releasePlan, canary, member.cache);
-  // Traffic could not return to a stable that Helm has already scaled to 0.
+  // Traffic could not return to a stable that Helm has already scaled to 0, or left without its route or Service.
   const runsHelmLast =
     plan.outOfService !== undefined ||
     members.some(

@@ -5,7 +5,7 @@ import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { parseDeployment } from '../../../base/kube/deployment.ts';
 import { isSameKind, toObjectKey, toRefKey, withObjectsReplaced } from '../../../base/kube/identity.ts';
-import { DEPLOYMENT, type KubeObject, SERVICE } from '../../../base/kube/objects.ts';
+import { DEPLOYMENT, type KubeObject, readLastAppliedConfig, SERVICE } from '../../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
@@ -78,7 +78,10 @@ export const planTrafficCheck = async (
   const isLeftOver = ({ path, predecessor }: PathChange): boolean => {
     if (!predecessor?.pods.every(({ owner }) => planned.get(toObjectKey(owner)) === null)) return false;
     const isInFiles = items.some(({ ref }) => toRefKey(ref) === toObjectKey(path.entry));
-    return !isRoutedPath(path) || (plan.via === 'apply' && !isInFiles && predecessor.pods.length > 0);
+    const mayHaveBeenInFiles = path.entry.kind !== 'Ingress' && readLastAppliedConfig(path.entry) !== null;
+    return (
+      !isRoutedPath(path) || (plan.via === 'apply' && mayHaveBeenInFiles && !isInFiles && predecessor.pods.length > 0)
+    );
   };
   const broken = changes.filter((change) => breaksWorkingPath(change) && !isLeftOver(change)).map(({ path }) => path);
   const isFastRollback = spec.command === 'rollback' && spec.skipsAnalysis === true;
