@@ -9,6 +9,7 @@ const CAPTIONS: Readonly<Record<string, string>> = {
   adapters: 'routers, metrics providers, the API server, GitHub',
   preflight: 'checks the cluster and makes the plan',
   config: 'turns inputs into a spec',
+  migrate: 'converts the configuration of other tools',
   report: 'summary, comment, result and page',
   core: 'the rollout, the canary analysis and the workloads',
   base: 'model, stored formats, ports, findings and helpers',

@@ -28,7 +28,7 @@ import {
 } from '../core/rollout/rehearsal.ts';
 import type { PreflightInput } from './context.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
-import { withManifestLocationAdvice } from './validate-references.ts';
+import { withManifestLocationAdvice } from './target/validate-references.ts';
 
 /** The value that dry runs use in place of the lock holder's token, because they hold no lock. */
 export const DRY_RUN_TOKEN = 'dry-run';

@@ -11,7 +11,7 @@ import { asRecord } from '../base/util/shape.ts';
 import { type Json, ok, problem, type Result } from '../base/util/units.ts';
 import type { PreparedFirstRelease } from '../core/rollout/run.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
-import { checkPodTemplate, type TemplateCheckInput, withManifestLocationAdvice } from './validate-references.ts';
+import { checkPodTemplate, type TemplateCheckInput, withManifestLocationAdvice } from './target/validate-references.ts';
 
 const MAX_POD_NAME_LENGTH = 63;
 

@@ -18,7 +18,7 @@ import { buildPlanForecast } from '../core/analysis/history.ts';
 import { estimateMinRolloutDuration } from '../core/rollout/plan.ts';
 import { bindMetricQueries, listRouterCreatedRefs } from '../core/rollout/rehearsal.ts';
 import { buildPlannedWrites, listWrittenFields } from './dry-run.ts';
-import { readMetricHistory } from './history.ts';
+import { readMetricHistory } from './metrics/history.ts';
 import type { ReadyPreflight } from './preflight.ts';
 
 type ObjectChange = PlanDetails['writtenObjects'][number];

@@ -16,15 +16,15 @@ import { asRecord } from '../base/util/shape.ts';
 import { problem, type Result } from '../base/util/units.ts';
 import { buildRolloutPlan, type PlanWithFindings } from '../core/rollout/plan.ts';
 import { listBorrowedObjects, listObjectsToPoll } from '../core/rollout/rehearsal.ts';
-import { isRouteOrAutoscalerInHelmChart } from './chart.ts';
-import { findConfigChanges } from './config-changes.ts';
+import { planLoadTest } from './checks/load.ts';
+import { planSmokeTests } from './checks/smoke.ts';
 import type { PreflightContext } from './context.ts';
 import { addDryRunCanaryPodToCache, DRY_RUN_TOKEN } from './dry-run.ts';
-import { planLoadTest } from './load.ts';
+import { type MetricsCheckResult, validateMetrics } from './metrics/validate-metrics.ts';
+import { resolveWeightGranularity } from './routes/weight-granularity.ts';
 import { findOwnerThatUpdatesStable } from './rules/gitops/ownership.ts';
-import { planSmokeTests } from './smoke.ts';
-import { type MetricsCheckResult, validateMetrics } from './validate-metrics.ts';
-import { resolveWeightGranularity } from './weight-granularity.ts';
+import { isRouteOrAutoscalerInHelmChart } from './target/chart.ts';
+import { findConfigChanges } from './target/config-changes.ts';
 
 interface RolloutPlanning {
   /** The rollout's plan, or null if none could be made. `findings` then explains why. */

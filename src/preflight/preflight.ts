@@ -4,39 +4,39 @@ import { ObjectCache, type Permission } from '../base/kube/objects.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import type { PreparedFirstRelease } from '../core/rollout/run.ts';
+import { checkLoadRequests } from './checks/load.ts';
+import { runSmokeTestsOnStable } from './checks/smoke.ts';
 import type { PreflightContext, PreflightInput } from './context.ts';
-import { listDeclaredPermissions } from './declared-permissions.ts';
-import { discoverObjectsInNamespace } from './discover-namespace.ts';
 import { checkWritesAreAdmitted } from './dry-run.ts';
 import { checkFirstRelease } from './first-release.ts';
-import { checkLoadRequests } from './load.ts';
-import { checkLogsPreset } from './logs.ts';
-import { discoverNeededPermissions, type NeededPermissions } from './needed-permissions.ts';
-import { checkChangedObjects } from './other-resources.ts';
-import { discoverServedRouteKinds, withDiscoveryCache } from './path-kinds.ts';
+import { checkLogsPreset } from './metrics/logs.ts';
+import { listDeclaredPermissions } from './permissions/declared-permissions.ts';
+import { discoverNeededPermissions, type NeededPermissions } from './permissions/needed-permissions.ts';
+import { checkRbacPermissions } from './permissions/rbac.ts';
+import { withCompleteRbacRoleInAdvice } from './permissions/role-advice.ts';
 import { planRollout } from './plan-rollout.ts';
-import { checkRbacPermissions } from './rbac.ts';
-import {
-  checkWorkloadNameIsFree,
-  isWorkloadOrServiceMissing,
-  resolveTargetWithRoute,
-  resolveWorkload,
-} from './resolve-target.ts';
-import { withCompleteRbacRoleInAdvice } from './role-advice.ts';
+import { discoverServedRouteKinds, withDiscoveryCache } from './routes/path-kinds.ts';
+import { withRouteAffinity } from './routes/sticky.ts';
+import { checkRoutesCanBeSplit, readRoutesAndWorkload } from './routes/validate-routes.ts';
 import {
   checkCloudLoginExpiry,
   checkCredentialExpiry,
   checkMetricsCredentialsExpiry,
 } from './rules/cluster/credentials-expiry.ts';
 import { checkSuspectImageNames } from './rules/cluster/manifest-pods.ts';
-import { checkMetricsConfigured } from './rules/metrics/no-metrics.ts';
+import { checkMetricsConfigured } from './rules/no-metrics.ts';
 import { runClusterChecks, withNeighbourCheck } from './run-rules.ts';
-import { runSmokeTestsOnStable } from './smoke.ts';
 import { checkStateObjectsAreAdmitted } from './state-objects.ts';
-import { withRouteAffinity } from './sticky.ts';
-import { checkPodTemplate } from './validate-references.ts';
-import { checkRoutesCanBeSplit, readRoutesAndWorkload } from './validate-routes.ts';
-import { resolvePodTemplateByDryRun } from './workload-request.ts';
+import { discoverObjectsInNamespace } from './target/discover-namespace.ts';
+import { checkChangedObjects } from './target/other-resources.ts';
+import {
+  checkWorkloadNameIsFree,
+  isWorkloadOrServiceMissing,
+  resolveTargetWithRoute,
+  resolveWorkload,
+} from './target/resolve-target.ts';
+import { checkPodTemplate } from './target/validate-references.ts';
+import { resolvePodTemplateByDryRun } from './target/workload-request.ts';
 
 export type PreflightResult =
   | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }

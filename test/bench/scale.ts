@@ -14,7 +14,7 @@ import { createHttpClient } from '../../src/adapters/system/http/http.ts';
 import { ObjectCache, POD } from '../../src/base/kube/objects.ts';
 import { createListRef } from '../../src/base/kube/refs.ts';
 import type { BoundQuery, Sample } from '../../src/base/model/sample.ts';
-import { validateMetrics } from '../../src/preflight/validate-metrics.ts';
+import { validateMetrics } from '../../src/preflight/metrics/validate-metrics.ts';
 import { startRealPrometheus, type WrittenSeries, writeSeries } from '../conformance/prometheus/server.ts';
 import { buildTestSpec } from '../fakes/spec.ts';
 import { buildThreeStepPlan } from '../unit/core/rollout/plan.ts';

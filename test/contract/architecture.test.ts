@@ -8,7 +8,13 @@ import {
 } from '../../scripts/sources.ts';
 
 // The folders of src/, from the bottom, as docs/architecture.md draws them. Each imports only from lower rows.
-const GROUPS = [['base'], ['core'], ['report'], ['config'], ['preflight'], ['adapters', 'releases'], ['front-ends']];
+const GROUPS = [
+  ['base'],
+  ['core'],
+  ['report', 'config', 'preflight'],
+  ['adapters', 'releases', 'migrate'],
+  ['front-ends'],
+];
 
 // The layers within those folders, from the bottom. A folder may import only from lower layers, and not from other
 // folders in its own layer.
@@ -25,7 +31,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ['core/rollout'],
   ['adapters/routers', 'adapters/watchdog', 'report'],
   ['preflight/rules', 'config'],
-  ['config/migrate'],
+  ['migrate'],
   ['adapters/cluster', 'adapters/providers', 'adapters/github', 'adapters/notifiers', 'adapters/system'],
   ['preflight', 'adapters/state', 'adapters/history'],
   ['releases/controllers', 'releases/whole-release'],
@@ -60,7 +66,7 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   hpagent: ['adapters/system'],
   // Only reads are retried here. The reconciler retries writes, after a fresh read.
   'p-retry': ['adapters/system', 'adapters/cluster'],
-  yaml: ['config', 'config/migrate', 'base/kubeconfig', 'base/kube/manifests', 'front-ends/cli'],
+  yaml: ['config', 'migrate', 'base/kubeconfig', 'base/kube/manifests', 'front-ends/cli'],
   zod: [
     'base/model',
     'adapters/state',
@@ -76,7 +82,7 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@clack/prompts': ['front-ends/cli'],
   'log-update': ['front-ends/cli'],
   re2js: ['base/promql', 'base/model', 'base/util'],
-  'markdown-table': ['config/migrate', 'report'],
+  'markdown-table': ['migrate', 'report'],
 };
 
 // These folders may use a library only with `import type`, so that it is not loaded.
@@ -99,9 +105,10 @@ const PURE_FOLDERS = [
   ...[
     'base/kube/manifests',
     'preflight/rules',
+    'adapters/providers/rules',
     'base/traffic',
     'config',
-    'config/migrate',
+    'migrate',
     'releases/controllers/adapters',
     'releases/controllers/machine',
   ],

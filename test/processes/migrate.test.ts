@@ -23,7 +23,7 @@ const runMigrate = (inputs: StepInputs): Promise<ReleaseRun> =>
   shop.release(
     { command: 'migrate', deployment: '', namespace: '', comment: 'auto', 'commit-status': 'auto', ...inputs },
     {
-      workspace: resolve(import.meta.dirname, '../unit/config/migrate'),
+      workspace: resolve(import.meta.dirname, '../unit/migrate'),
       event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }),
     },
   );

@@ -3,7 +3,7 @@ import type { BoundQuery, Sample } from '../../base/model/sample.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { formatMetricFindingLocation } from '../../preflight/rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from './rules/message-format.ts';
 import type { MetricDiscovery } from './scrape/check.ts';
 import { buildNeedsPrometheusFinding, isCounterQuery, type PodSource } from './scrape/index.ts';
 import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/rounds.ts';

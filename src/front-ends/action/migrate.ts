@@ -1,6 +1,6 @@
 import { createJobSummaryWriter } from '../../adapters/github/reporters.ts';
 import { systemClock } from '../../adapters/system/clock.ts';
-import { renderMigrationLog, renderMigrationSummary } from '../../config/migrate/print/report.ts';
+import { renderMigrationLog, renderMigrationSummary } from '../../migrate/print/report.ts';
 import { renderJobSummary } from '../../report/comment.ts';
 import { markdownToPlainText } from '../../report/plain-text.ts';
 import { buildActionOutputs } from '../../report/result.ts';

@@ -9,19 +9,15 @@ import {
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import { buildKubeconfigRejection, rejectInvalidConfig, toRejectedOutcome } from '../../base/model/rejection.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
-import { formatMigrationHeadline } from '../../config/migrate/print/report.ts';
-import { readMigrationSourcesFromCluster } from '../../config/migrate/read/cluster.ts';
-import {
-  mergeSourceReadResults,
-  readSourcesFromFile,
-  type SourceReadResult,
-} from '../../config/migrate/read/sources.ts';
-import { convertAllReleases, type MigrationResult, type MigrationSources } from '../../config/migrate/translate.ts';
 import { listConfigErrors, parseConfigToSpec } from '../../config/read.ts';
 import type { Settings } from '../../config/settings.ts';
 import { findWorkspacePathProblem } from '../../config/text/path.ts';
 import { createInputTree, splitOnCommasAndLines } from '../../config/text/tree.ts';
 import { quoteUserValue } from '../../config/text/words.ts';
+import { formatMigrationHeadline } from '../../migrate/print/report.ts';
+import { readMigrationSourcesFromCluster } from '../../migrate/read/cluster.ts';
+import { mergeSourceReadResults, readSourcesFromFile, type SourceReadResult } from '../../migrate/read/sources.ts';
+import { convertAllReleases, type MigrationResult, type MigrationSources } from '../../migrate/translate.ts';
 import { connectToCluster, generateRandomToken } from './compose.ts';
 import { ADAPTER_CATALOG, toWorkspaceRelativePath } from './configure.ts';
 import { createEarlyWarningLog } from './early-warnings.ts';

@@ -1,4 +1,4 @@
-import { renderMigrationLog } from '../../config/migrate/print/report.ts';
+import { renderMigrationLog } from '../../migrate/print/report.ts';
 import { markdownToPlainText } from '../../report/plain-text.ts';
 import { runMigrateCommand, toMigrationOutcome } from '../bootstrap/migrate.ts';
 import { getCliExitCode } from './outcome-exit-code.ts';

@@ -9,9 +9,9 @@ import type { Spec } from '../../base/model/spec.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../base/util/units.ts';
 import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
-import { formatMetricLocation } from '../preset-findings.ts';
-import { confirmSuspectQueries } from '../suspect-queries.ts';
+import { formatMetricLocation } from '../metrics/preset-findings.ts';
 import { planQueryMetric, type QueryContext, withCanaryNameAsPlaceholder } from './plan-queries.ts';
+import { confirmSuspectQueries } from './suspect-queries.ts';
 
 /** These findings describe how Prometheus evaluates a query, and do not apply once its counters are read. */
 const EVALUATION_RULES: readonly RuleId[] = ['query-stable-zero', 'query-failures-only', 'query-nan'];

@@ -11,8 +11,8 @@ import { HTTP_ERROR_PATTERN } from '../../base/promql/statuses.ts';
 import type { Ms } from '../../base/util/units.ts';
 import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import type { PlanInputs } from '../../core/rollout/plan.ts';
-import { EMPTY_SIGNALS } from '../preset-metrics.ts';
-import { type MetricProbe, resolvePresets } from '../presets.ts';
+import { EMPTY_SIGNALS } from '../metrics/preset-metrics.ts';
+import { type MetricProbe, resolvePresets } from '../metrics/presets.ts';
 
 /** An error ratio also shows the clients that gave up, so a latency needs this many times its requests to be chosen. */
 const ERROR_RATIO_PREFERENCE = 2;

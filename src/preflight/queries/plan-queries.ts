@@ -16,8 +16,8 @@ import { hasVersionPlaceholder, listExpressionSelectors, parsePromql } from '../
 import { type RecognisedQuery, recogniseQuery } from '../../base/promql/recognise.ts';
 import { listQuerySelectors } from '../../base/promql/selectors.ts';
 import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
-import { EMPTY_SIGNALS } from '../preset-metrics.ts';
-import { findStatusLabel } from '../preset-signals.ts';
+import { EMPTY_SIGNALS } from '../metrics/preset-metrics.ts';
+import { findStatusLabel } from '../metrics/preset-signals.ts';
 import {
   allowCanaryLabels,
   areAllFromOwnPods,

@@ -35,8 +35,8 @@ import {
   withTagPinnedToDigest,
 } from '../../core/workloads/new-version.ts';
 import { runPreflight } from '../../preflight/preflight.ts';
-import { type DigestPullContext, resolveDigestByPulling } from '../../preflight/pull-digest.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { type DigestPullContext, resolveDigestByPulling } from '../../preflight/target/pull-digest.ts';
 import { buildLockHeldRejection } from './recovery.ts';
 import { type ReleaseInput, toPreflightInput } from './release-input.ts';
 

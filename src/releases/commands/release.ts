@@ -23,14 +23,14 @@ import {
   runFirstRelease,
   runRolloutToEnd,
 } from '../../core/rollout/run.ts';
+import { validateAndPlanCheckJobs } from '../../preflight/checks/jobs.ts';
+import { withWorkflowChecks } from '../../preflight/checks/workflows.ts';
 import { buildFirstReleasePlan } from '../../preflight/first-release.ts';
-import { validateAndPlanCheckJobs } from '../../preflight/jobs.ts';
 import { buildPlanDetails, combinePlanDetails } from '../../preflight/plan-details.ts';
 import { type PreflightResult, runPreflight } from '../../preflight/preflight.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { buildWorkloadRequest } from '../../preflight/target/workload-request.ts';
 import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
-import { withWorkflowChecks } from '../../preflight/workflows.ts';
-import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
 import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
 import { findLackOfRoom, mayGoWithoutCanary } from './canary-obstacles.ts';
 import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';

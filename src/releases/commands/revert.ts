@@ -7,7 +7,7 @@ import type { Rollout } from '../../base/model/rollout.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { JobDependencies } from '../../core/rollout/run.ts';
 import { isStableDeployedByUser } from '../../core/rollout/status.ts';
-import { buildWorkloadRequest, resolvePodTemplateByDryRun } from '../../preflight/workload-request.ts';
+import { buildWorkloadRequest, resolvePodTemplateByDryRun } from '../../preflight/target/workload-request.ts';
 
 interface RevertInput extends Pick<JobDependencies, 'cluster' | 'workload' | 'cancelSignal'> {
   readonly spec: Spec;

@@ -14,7 +14,7 @@ import { rejectWithFindings } from '../../base/model/rejection.ts';
 import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { aboutBrokenPath, listNamedOutages } from '../../base/traffic/outage.ts';
 import { followTrafficPaths, withUnreadyPodsAsFault } from '../../base/traffic/paths.ts';
-import { readTrafficObjects } from '../../preflight/read-traffic.ts';
+import { readTrafficObjects } from '../../preflight/routes/read-traffic.ts';
 import { parseReleaseRecord, readRecordToUndo, readReleaseRecord } from '../whole-release/record.ts';
 import type { ReleaseInput } from './release-input.ts';
 import type { ReleasePreflight } from './whole-release-preflight.ts';

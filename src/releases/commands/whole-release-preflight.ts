@@ -18,8 +18,8 @@ import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { describeObjectChanges } from '../../base/model/whole-release.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import { ok, problem } from '../../base/util/units.ts';
-import { withDiscoveryCache } from '../../preflight/path-kinds.ts';
 import type { PreflightResult, ReadyPreflight } from '../../preflight/preflight.ts';
+import { withDiscoveryCache } from '../../preflight/routes/path-kinds.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import type { ResultOrFindings } from '../whole-release/manifests.ts';
 import {

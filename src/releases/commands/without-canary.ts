@@ -17,7 +17,7 @@ import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { isRollbackPlan, type PlannedWholeRelease } from '../../base/model/whole-release.ts';
 import { findPreviousReplicaSet, findReleasedStable } from '../../core/workloads/new-version.ts';
 import type { PreflightResult } from '../../preflight/preflight.ts';
-import { buildWorkloadRequest, resolvePodTemplateByDryRun } from '../../preflight/workload-request.ts';
+import { buildWorkloadRequest, resolvePodTemplateByDryRun } from '../../preflight/target/workload-request.ts';
 import {
   type PlannedCanary,
   type PlannedObject,

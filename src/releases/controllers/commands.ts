@@ -7,7 +7,7 @@ import { isCommandForAnotherRollout } from '../../base/model/run-order.ts';
 import type { ControlSpec } from '../../base/model/spec.ts';
 import type { CommandSender } from '../../base/ports/host.ts';
 import { findMissingMetricInputs } from '../../core/rollout/run.ts';
-import { checkRbacPermissions } from '../../preflight/rbac.ts';
+import { checkRbacPermissions } from '../../preflight/permissions/rbac.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { describeControllerStatus } from '../../report/controllers/describe.ts';
 import { createOutcomeReason } from './adapters/shared.ts';

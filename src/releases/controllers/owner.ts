@@ -10,7 +10,7 @@ import { createObjectRef } from '../../base/kube/refs.ts';
 import { serviceSelectsLabels } from '../../base/kube/selecting.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import type { ReasonCode } from '../../base/model/reason.ts';
-import { checkRbacPermissions } from '../../preflight/rbac.ts';
+import { checkRbacPermissions } from '../../preflight/permissions/rbac.ts';
 import { type ControllerPoll, createApiCallTimeout } from './context.ts';
 import {
   type ControllerListing,

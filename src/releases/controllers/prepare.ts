@@ -8,7 +8,7 @@ import type { Spec } from '../../base/model/spec.ts';
 import type { Target } from '../../base/model/target.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import { buildRolloutPlan } from '../../core/rollout/plan.ts';
-import { validateMetrics } from '../../preflight/validate-metrics.ts';
+import { validateMetrics } from '../../preflight/metrics/validate-metrics.ts';
 import type { ControllerContext, ControllerPoll } from './context.ts';
 import { hasSplitTraffic } from './machine/analysis.ts';
 import { createWorkloadFromControllerPods, withControllerObjectNames } from './observe.ts';

@@ -6,7 +6,7 @@ import {
   buildArgoRolloutFixture,
   getMigratedConfig,
   migrateFromObjects,
-} from '../../unit/config/migrate/fixtures.ts';
+} from '../../unit/migrate/fixtures.ts';
 import { inShop } from '../harness/shop.ts';
 
 const migrateArgoMetric = (query: string, successCondition: string): string => {

@@ -10,7 +10,7 @@ test.each([
   const { summary } = await runActionWithoutCluster(
     { command: 'migrate', from: 'shapes/w*.yaml', deployment: 'stock', namespace: '' },
     {
-      workspace: resolve(import.meta.dirname, '../../unit/config/migrate'),
+      workspace: resolve(import.meta.dirname, '../../unit/migrate'),
       env: { GITHUB_ACTION_REPOSITORY: repository, GITHUB_ACTION_REF: ref },
     },
   );

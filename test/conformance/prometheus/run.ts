@@ -14,7 +14,7 @@ import { createHttpClient } from '../../../src/adapters/system/http/http.ts';
 import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
 import type { BoundQuery, Series } from '../../../src/base/model/sample.ts';
 import { ok, problem } from '../../../src/base/util/units.ts';
-import { type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
+import { type MetricProbe, resolvePresets } from '../../../src/preflight/metrics/presets.ts';
 import { buildThreeStepPlan } from '../../unit/core/rollout/plan.ts';
 import { findFreeAddress, startRealPrometheus, waitUntil, writeSeries } from './server.ts';
 import {

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../src/base/kube/objects.ts';
 import { breaksWorkingPath, listPathChanges } from '../../../src/base/traffic/changes.ts';
 import { listPathsInOutage } from '../../../src/base/traffic/outage.ts';
 import { followTrafficPaths, isRoutedPath } from '../../../src/base/traffic/paths.ts';
-import { selectServedRouteKinds } from '../../../src/preflight/path-kinds.ts';
+import { selectServedRouteKinds } from '../../../src/preflight/routes/path-kinds.ts';
 import { buildDeploymentManifest, buildManifest, buildServiceManifest } from '../../sandbox/manifests.ts';
 
 const routeKinds = selectServedRouteKinds(routers, null);

@@ -12,7 +12,7 @@ import {
   formatMetricFindingLocation,
   formatSeriesLabels,
   MAX_EXAMPLE_SERIES,
-} from '../../../preflight/rules/metrics/message-format.ts';
+} from '../rules/message-format.ts';
 import type { QueryProblem, RunQuery } from './response.ts';
 
 /** The range over which pre-flight reads raw points. It is long enough for a few scrapes at the usual intervals. */

@@ -1,6 +1,6 @@
 import type { LabelledSeries } from '../../../base/promql/selectors.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import type { SeriesIndex } from '../../../preflight/rules/metrics/empty-selector.ts';
+import type { SeriesIndex } from '../rules/empty-selector.ts';
 import type { RunQuery } from './response.ts';
 
 /** The total time allowed for all queries that diagnose a selector. */

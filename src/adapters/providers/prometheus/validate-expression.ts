@@ -21,13 +21,10 @@ import {
   isErrorFinding,
   mergeSelectorDiagnoses,
   type SelectorDiagnosis,
-} from '../../../preflight/rules/metrics/empty-selector.ts';
-import {
-  checkMatcherExcludesFailures,
-  checkMatcherExcludesSuccesses,
-} from '../../../preflight/rules/metrics/ineffective-matcher.ts';
-import { formatMetricCodeSpan, formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
-import { suggestQueryAggregation } from '../../../preflight/rules/metrics/several-series.ts';
+} from '../rules/empty-selector.ts';
+import { checkMatcherExcludesFailures, checkMatcherExcludesSuccesses } from '../rules/ineffective-matcher.ts';
+import { formatMetricCodeSpan, formatMetricFindingLocation } from '../rules/message-format.ts';
+import { suggestQueryAggregation } from '../rules/several-series.ts';
 import type { QueryCheckResult } from './findings.ts';
 import { aboutMissingData, explainEmptySelector, PREFLIGHT_QUERY_RANGE, reportQueryError } from './findings.ts';
 import { isEmptyQueryResult, type PrometheusQueryResult, RANGE_VECTOR_MESSAGE, type RunQuery } from './response.ts';

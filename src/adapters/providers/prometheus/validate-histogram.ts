@@ -3,7 +3,7 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import { type LabelledSeries, listQuerySelectors, type SelectorText } from '../../../base/promql/selectors.ts';
-import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { fetchRepresentativeSeries } from './aggregation/size.ts';
 import { getRequestCounterSource, getSumCounterSource } from './counter-source.ts';
 import type { EmptySelectorExplanation, QueryCheckResult } from './findings.ts';

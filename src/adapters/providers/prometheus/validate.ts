@@ -7,9 +7,9 @@ import {
   EMPTY_DIAGNOSIS,
   type SelectorDiagnosis,
   toEmptyFailuresSelector,
-} from '../../../preflight/rules/metrics/empty-selector.ts';
-import { checkRecordedRatesUsedAsCounters } from '../../../preflight/rules/metrics/gauges.ts';
-import { checkThresholdAboveLastBucket } from '../../../preflight/rules/metrics/last-bucket.ts';
+} from '../rules/empty-selector.ts';
+import { checkRecordedRatesUsedAsCounters } from '../rules/gauges.ts';
+import { checkThresholdAboveLastBucket } from '../rules/last-bucket.ts';
 import { fetchRepresentativeSeries } from './aggregation/size.ts';
 import { getCountedSource } from './counter-source.ts';
 import {

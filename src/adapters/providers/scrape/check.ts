@@ -8,14 +8,14 @@ import {
   type SelectorDiagnosis,
   type SeriesIndex,
   toEmptyFailuresSelector,
-} from '../../../preflight/rules/metrics/empty-selector.ts';
-import { checkGaugesUsedAsCounters } from '../../../preflight/rules/metrics/gauges.ts';
+} from '../rules/empty-selector.ts';
+import { checkGaugesUsedAsCounters } from '../rules/gauges.ts';
 import {
   formatMetricFindingLocation,
   formatSeriesLabels,
   MAX_EXAMPLE_SERIES,
   MAX_EXAMPLE_SERIES_LENGTH,
-} from '../../../preflight/rules/metrics/message-format.ts';
+} from '../rules/message-format.ts';
 import {
   type CounterQuery,
   getExposedLatencySelector,

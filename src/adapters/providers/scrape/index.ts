@@ -9,7 +9,7 @@ import type { CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import type { Http } from '../../../base/ports/http.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import { createScrapeByteBudget, MAX_SCRAPE_BYTES_PER_SECOND } from './budget.ts';
 import { discoverMetricOnPods, type MetricDiscovery } from './check.ts';

@@ -6,7 +6,7 @@ import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { type PointsByRole, type PollTimeRange, pollVendorQueries, type VendorPollResult } from './poll.ts';
 import type { VendorProviderOptions, VendorRequestOptions } from './request.ts';
 import { convertPollResultToSample } from './samples.ts';

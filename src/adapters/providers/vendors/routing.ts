@@ -1,7 +1,7 @@
 import { collectFindings } from '../../../base/findings/finding.ts';
 import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
-import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { toErrorSampleWithoutRetry } from './samples.ts';
 
 /**

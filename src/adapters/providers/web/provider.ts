@@ -3,7 +3,7 @@ import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import { type Ms, problem } from '../../../base/util/units.ts';
-import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { createNoDataSample } from '../samples.ts';
 import { type ExternalMetricOptions, readExternalMetric } from './external-metrics.ts';
 import type { CountHistory, JsonResult, WebRequestOptions } from './json-endpoint.ts';

@@ -4,8 +4,8 @@ import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
 import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
-import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
 import type { QueryProblem } from '../prometheus/response.ts';
+import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { createErrorSample, createNoDataSample, type NoDataReason } from '../samples.ts';
 
 /** The reason why a query has no value. `message` is a clause, and `advice` is shown in pre-flight. */

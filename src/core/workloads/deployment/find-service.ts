@@ -113,7 +113,7 @@ const isHeadlessService = (service: KubeObject): boolean =>
   asBuiltInKind('Service', service).spec?.clusterIP === 'None';
 
 /**
- * Narrows down the candidate Services when no route identified one (`preflight/choose-route.ts`). With `route:
+ * Narrows down the candidate Services when no route identified one (`preflight/routes/choose-route.ts`). With `route:
  * replicas`, Services with the same selector are equivalent.
  */
 const narrowDownStableServiceCandidates = (

@@ -5,10 +5,10 @@ import type { UnknownRecord } from '../../../base/util/shape.ts';
 import type { ConfigFile } from '../../../config/file.ts';
 import { INPUTS } from '../../../config/inputs/inputs.ts';
 import { NOTIFIER_INPUTS } from '../../../config/inputs/notifier-inputs.ts';
-import { formatConfigAsYaml, GENERATED_CONFIG_PATH } from '../../../config/migrate/print/check.ts';
-import { CHECKOUT_ACTION_REF } from '../../../config/migrate/print/files.ts';
-import { type ConfigValues, toActionsExpression } from '../../../config/migrate/row.ts';
 import { hasUrlCredentials } from '../../../config/providers/prometheus-address.ts';
+import { formatConfigAsYaml, GENERATED_CONFIG_PATH } from '../../../migrate/print/check.ts';
+import { CHECKOUT_ACTION_REF } from '../../../migrate/print/files.ts';
+import { type ConfigValues, toActionsExpression } from '../../../migrate/row.ts';
 
 export type InitInputValues = Readonly<Record<string, string>>;
 

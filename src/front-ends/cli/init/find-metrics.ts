@@ -8,9 +8,9 @@ import { type KubeObject, SERVICE } from '../../../base/kube/objects.ts';
 import { createListRef } from '../../../base/kube/refs.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { PreflightContext } from '../../../preflight/context.ts';
-import { discoverWorkloadAndRoute } from '../../../preflight/needed-permissions.ts';
-import { validateMetrics } from '../../../preflight/validate-metrics.ts';
-import { buildWorkloadRequest } from '../../../preflight/workload-request.ts';
+import { validateMetrics } from '../../../preflight/metrics/validate-metrics.ts';
+import { discoverWorkloadAndRoute } from '../../../preflight/permissions/needed-permissions.ts';
+import { buildWorkloadRequest } from '../../../preflight/target/workload-request.ts';
 
 /** These namespaces are searched for Prometheus if Services cannot be listed cluster-wide. */
 const COMMON_PROMETHEUS_NAMESPACES = ['monitoring', 'prometheus', 'observability', 'istio-system'];

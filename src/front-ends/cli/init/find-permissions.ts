@@ -3,7 +3,7 @@
 import { NAMESPACE, type Permission } from '../../../base/kube/objects.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { ok } from '../../../base/util/units.ts';
-import type { NeededPermissions } from '../../../preflight/needed-permissions.ts';
+import type { NeededPermissions } from '../../../preflight/permissions/needed-permissions.ts';
 import { listAllReleasePermissions, type PermissionsInput } from '../../../releases/commands/permissions.ts';
 import type { ReleaseSource, ResultOrFindings } from '../../../releases/whole-release/manifests.ts';
 import { createObjectRefResolver } from '../../../releases/whole-release/manifests.ts';

@@ -9,7 +9,7 @@ import type { Spec } from '../../../base/model/spec.ts';
 import { asString } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { listConfigErrors } from '../../../config/read.ts';
-import { findNamedRouter } from '../../../preflight/choose-route.ts';
+import { findNamedRouter } from '../../../preflight/routes/choose-route.ts';
 import { loadConfiguration } from '../../bootstrap/configure.ts';
 import { readWorkspaceFile } from '../../bootstrap/files/workspace-file.ts';
 import { EXIT_CODES } from '../exit-codes.ts';

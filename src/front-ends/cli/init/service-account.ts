@@ -6,7 +6,7 @@ import {
   formatServiceAccountYaml,
   groupPermissionsByNamespace,
 } from '../../../base/kube/rbac.ts';
-import type { NeededPermissions } from '../../../preflight/needed-permissions.ts';
+import type { NeededPermissions } from '../../../preflight/permissions/needed-permissions.ts';
 
 export const CI_SERVICE_ACCOUNT = 'canary-rollout';
 

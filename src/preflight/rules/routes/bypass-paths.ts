@@ -259,7 +259,7 @@ const selectUnsplitServices = (context: CheckContext, services: readonly KubeObj
 export const bypassPathsCheck = defineRule({
   name: 'other-paths',
   // The route kinds to list depend on which CRDs the cluster serves, so the static `lists` field cannot name them. For
-  // each served kind other than Ingress, `preflight/path-kinds.ts` adds the `list` permission.
+  // each served kind other than Ingress, `preflight/routes/path-kinds.ts` adds the `list` permission.
   extraReads: (context) =>
     [SERVICE, ...listRouteTypes(context.routeKinds)].map((type) => createListRef(type, context.target.namespace)),
   optionalReads: ({ target }) => listClusterWideIngressReads(target),

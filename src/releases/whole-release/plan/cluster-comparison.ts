@@ -9,7 +9,7 @@ import { listNamedDeployments } from '../../../base/model/group.ts';
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import { checkRbacPermissions } from '../../../preflight/rbac.ts';
+import { checkRbacPermissions } from '../../../preflight/permissions/rbac.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { listLastingHooks, type ResultOrFindings } from '../source/manifests.ts';
 import { findAutoscaledWorkloads, withAutoscaledSize } from './autoscaled.ts';

@@ -13,7 +13,7 @@ import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import { checkRbacPermissions } from '../../../preflight/rbac.ts';
+import { checkRbacPermissions } from '../../../preflight/permissions/rbac.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import type { LaterEdit } from '../objects/undo.ts';
 import { readRollbackRecords } from '../rollback/record-store.ts';

@@ -24,7 +24,7 @@ import {
   toPathId,
 } from '../../../base/traffic/paths.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import { readTrafficObjects } from '../../../preflight/read-traffic.ts';
+import { readTrafficObjects } from '../../../preflight/routes/read-traffic.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { listObjectsAfterRelease } from './cluster-view.ts';

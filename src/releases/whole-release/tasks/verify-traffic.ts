@@ -24,7 +24,7 @@ import {
   withUnreadyPodsAsFault,
 } from '../../../base/traffic/paths.ts';
 import { type Ms, ok, problem } from '../../../base/util/units.ts';
-import { readTrafficObjects } from '../../../preflight/read-traffic.ts';
+import { readTrafficObjects } from '../../../preflight/routes/read-traffic.ts';
 import { buildCreateRequest, buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';

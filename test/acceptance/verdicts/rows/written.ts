@@ -13,7 +13,7 @@ import {
   getMigratedConfig,
   getMigratedInputs,
   migrateFromObjects,
-} from '../../../unit/config/migrate/fixtures.ts';
+} from '../../../unit/migrate/fixtures.ts';
 import { type Fault, listFaults, type Row } from '../row.ts';
 
 /** These inputs name the source's objects, addresses and credentials, for which the sandbox has its own. */

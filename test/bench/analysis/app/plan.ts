@@ -17,7 +17,7 @@ import type { Workload } from '../../../../src/base/ports/workload.ts';
 import { ok } from '../../../../src/base/util/units.ts';
 import { buildRolloutPlan } from '../../../../src/core/rollout/machine/make-plan.ts';
 import { deploymentWorkload } from '../../../../src/core/workloads/deployment/index.ts';
-import { validateMetrics } from '../../../../src/preflight/validate-metrics.ts';
+import { validateMetrics } from '../../../../src/preflight/metrics/validate-metrics.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import { evaluatePromql } from '../../../sandbox/prometheus/promql.ts';
 import type { SeriesStore } from '../../../sandbox/prometheus/samples.ts';

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { LAST_APPLIED_ANNOTATION } from '../../../../src/base/kube/objects.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
 import { type Traffic, toTrafficSplit } from '../../../../src/base/model/traffic.ts';
-import { withRouteAffinity } from '../../../../src/preflight/sticky.ts';
+import { withRouteAffinity } from '../../../../src/preflight/routes/sticky.ts';
 import { createRouterDriver } from '../../../conformance/router-fixture.ts';
 import { buildStickyTraffic, TEST_STICKY_COOKIE } from '../../../conformance/router-sticky.ts';
 import {

@@ -4,7 +4,7 @@ import type { Signals } from '../../../../src/base/model/signals.ts';
 import type { EvidenceSpec } from '../../../../src/core/analysis/comparison/scored-metric.ts';
 import { inferHiddenProbes } from '../../../../src/core/analysis/service/hidden-probes.ts';
 import { detectWhetherScrapesAreCounted } from '../../../../src/core/analysis/service/user-history.ts';
-import { withCountedScrapes, withProvenProbes } from '../../../../src/preflight/preset-signals.ts';
+import { withCountedScrapes, withProvenProbes } from '../../../../src/preflight/metrics/preset-signals.ts';
 import { createRandomStream } from '../../../sandbox/random.ts';
 
 const SIGNALS: Signals = {

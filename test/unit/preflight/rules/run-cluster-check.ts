@@ -8,7 +8,7 @@ import type { Spec } from '../../../../src/base/model/spec.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
 import type { ClusterCheck } from '../../../../src/base/ports/rule.ts';
 import { deploymentWorkload } from '../../../../src/core/workloads/index.ts';
-import { selectServedRouteKinds } from '../../../../src/preflight/path-kinds.ts';
+import { selectServedRouteKinds } from '../../../../src/preflight/routes/path-kinds.ts';
 import type { CheckContext } from '../../../../src/preflight/rules/define-rule.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
 import { buildThreeStepPlan } from '../../core/rollout/plan.ts';

@@ -9,7 +9,7 @@ import {
 import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import { parseSeriesLabels } from '../../../../../src/base/model/sample.ts';
 import { ok } from '../../../../../src/base/util/units.ts';
-import { validateMetrics } from '../../../../../src/preflight/validate-metrics.ts';
+import { validateMetrics } from '../../../../../src/preflight/metrics/validate-metrics.ts';
 import type { WrittenSeries } from '../../../../conformance/prometheus/server.ts';
 import {
   assertEqualHistory,

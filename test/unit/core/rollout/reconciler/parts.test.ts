@@ -11,8 +11,8 @@ import {
   isRollbackDisabled,
 } from '../../../../../src/core/rollout/reconciler/fencing.ts';
 import { bindMetricQueries } from '../../../../../src/core/rollout/reconciler/sampling.ts';
-import { checkMissingRoutes, chooseRoute, findNamedRouter } from '../../../../../src/preflight/choose-route.ts';
 import { dryRunPlannedWrites, listWrittenFields } from '../../../../../src/preflight/dry-run.ts';
+import { checkMissingRoutes, chooseRoute, findNamedRouter } from '../../../../../src/preflight/routes/choose-route.ts';
 import { toApiErrorFinding } from '../../../../../src/preflight/rules/cluster/api-errors.ts';
 import { createFakeCluster, type FakeCluster } from '../../../../fakes/cluster.ts';
 import { COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC } from '../plan.ts';

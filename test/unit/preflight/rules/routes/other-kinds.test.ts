@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { routers } from '../../../../../src/adapters/routers/index.ts';
 import { skipperRouter } from '../../../../../src/adapters/routers/skipper/skipper.ts';
 import { getApiGroup, type KubeObject } from '../../../../../src/base/kube/objects.ts';
-import { selectServedRouteKinds } from '../../../../../src/preflight/path-kinds.ts';
+import { selectServedRouteKinds } from '../../../../../src/preflight/routes/path-kinds.ts';
 import { bypassPathsCheck } from '../../../../../src/preflight/rules/routes/bypass-paths.ts';
 import { buildShopObject } from '../../../core/workloads/deployment/world.ts';
 import { runClusterCheck } from '../run-cluster-check.ts';

@@ -1,0 +1,64 @@
+// Checks that `preset: logs` will have something to compare.
+import type { ReportFinding } from '../../base/findings/finding.ts';
+import { type ObjectCache, type Permission, POD } from '../../base/kube/objects.ts';
+import { createObjectRef } from '../../base/kube/refs.ts';
+import type { Plan } from '../../base/model/plan.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { canCompareLogsAtWeight } from '../../core/rollout/plan.ts';
+import { isPodReadyAndStaying, listContainersForLogs } from '../../core/rollout/rehearsal.ts';
+import type { PreflightContext } from '../context.ts';
+
+const WHERE = 'preset: logs';
+/** Stable's log counts as unreadable only if it is on this many pods, because one node may be down. */
+const MAX_PODS_TO_TRY = 3;
+
+/** The analysis needs `pods/log` even with `pod-logs: off`, which only keeps log lines out of the reports. */
+export const listLogsPresetPermissions = ({ analysis }: Spec): readonly Permission[] =>
+  analysis.logs === undefined
+    ? []
+    : [{ group: '', resource: 'pods/log', verbs: ['get'], why: 'compare the errors that canary and stable log' }];
+
+/** A workload without a Service is taken for a worker, which has no requests to count. */
+const hasOnlyLogsForRequests = ({ target, metrics, load, smokeTests = [], workflows = [] }: Plan): boolean =>
+  target.service !== null && load === undefined && metrics.length + smokeTests.length + workflows.length === 0;
+
+export const checkLogsPreset = async (
+  { cluster, workload, signal }: PreflightContext,
+  plan: Plan,
+  cache: ObjectCache,
+  report: ReportFinding,
+): Promise<void> => {
+  const { steps, target } = plan;
+  const { logs } = plan.analysis;
+  if (logs === undefined) return;
+  const overrides = logs.dryRun || logs.onNoData === 'ignore' ? ({ severity: 'warning' } as const) : {};
+  if (!steps.some(canCompareLogsAtWeight)) {
+    const message = 'No step has a weight between 0% and 100%, so the logs of canary and stable cannot be compared.';
+    const advice = 'Add such a step, or remove `preset: logs`.';
+    return report('logs-no-split', { where: WHERE, message, advice, ...overrides });
+  }
+  if (hasOnlyLogsForRequests(plan)) {
+    const message =
+      'Only logs are analysed, and they cannot show that the canary had any requests. A broken version that gets none is promoted.';
+    const advice = 'To send requests to both versions, set `load` to a path that the app serves.';
+    report('logs-only', { where: WHERE, message, advice });
+  }
+  const pods = workload.listPods(cache, target, 'stable').filter(isPodReadyAndStaying).slice(0, MAX_PODS_TO_TRY);
+  const responses = await Promise.all(
+    pods.flatMap((pod) =>
+      listContainersForLogs(pod, target).map((container) =>
+        cluster.readLogs(createObjectRef(POD, target.namespace, pod.metadata.name), container, 1, false, signal),
+      ),
+    ),
+  );
+  const texts = responses.filter((response) => response.kind === 'ok').map(({ value }) => value);
+  const failure = responses.find((response) => response.kind !== 'ok');
+  if (texts.length === 0 && failure !== undefined) {
+    const message = `Stable's log cannot be read: ${failure.message}`;
+    const advice = 'Check that `kubectl logs` works with the same credentials.';
+    report('logs-unreadable', { where: WHERE, message, advice, ...overrides });
+  } else if (texts.length > 0 && texts.every((text) => text.trim() === '')) {
+    const message = "Stable's log is empty. If the app writes its errors to a file, the analysis cannot see them.";
+    report('logs-empty', { where: WHERE, message, advice: 'Log to stdout or stderr.' });
+  }
+};
