@@ -65,7 +65,7 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   'node-fetch': ['adapters/system'],
   hpagent: ['adapters/system'],
   // Only reads are retried here. The reconciler retries writes, after a fresh read.
-  'p-retry': ['adapters/system', 'adapters/cluster'],
+  'p-retry': ['adapters/system'],
   yaml: ['config', 'migrate', 'base/kubeconfig', 'base/kube/manifests', 'front-ends/cli'],
   zod: [
     'base/model',

@@ -1,3 +1,4 @@
+import { retry } from '../../base/calls/retry.ts';
 import { listKubeconfigCredentials } from '../../base/kubeconfig/credentials.ts';
 import type { KubeconfigProblem } from '../../base/kubeconfig/document.ts';
 import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../../base/kubeconfig/load.ts';
@@ -199,13 +200,12 @@ const sendWithRetries = async (
   deadlineMs: number,
 ): Promise<SendOutcome> => {
   const giveUpAt = Date.now() + deadlineMs;
-  for (let attempt = 1; ; attempt += 1) {
-    const outcome = await send(call, signal);
-    const waitMs = getRetryDelayMs(outcome);
-    const isLastAttempt = attempt === MAX_READ_ATTEMPTS || Date.now() >= giveUpAt;
-    if (waitMs === null || isLastAttempt || signal.aborted) return outcome;
-    await sleepUnlessAborted(Math.max(waitMs, INITIAL_BACKOFF_MS * 3 ** (attempt - 1)), signal);
-  }
+  return retry(() => send(call, signal), {
+    maxAttempts: MAX_READ_ATTEMPTS,
+    shouldRetry: (outcome) => getRetryDelayMs(outcome) !== null && Date.now() < giveUpAt && !signal.aborted,
+    beforeRetry: (index, outcome) =>
+      sleepUnlessAborted(Math.max(getRetryDelayMs(outcome) ?? 0, INITIAL_BACKOFF_MS * 3 ** index), signal),
+  });
 };
 
 /**

@@ -1,3 +1,4 @@
+import { retry } from '../../base/calls/retry.ts';
 import { buildAnnotationPointer, JsonPatch } from '../../base/kube/json-patch.ts';
 import { CONFIG_MAP, type KubeObject, type WriteRequest } from '../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef, type ResourceKind } from '../../base/kube/refs.ts';
@@ -194,20 +195,17 @@ const acquireLockAndState = async (
 const RETRY_DELAYS_MS: readonly Ms[] = [200, 800, 2_000, 4_000];
 
 /** Retries while the API server is unreachable or throttling, and returns the last response. */
-const retryWhileApiUnavailable = async <Value>(
+const retryWhileApiUnavailable = <Value>(
   { clock }: StoreContext,
   signal: AbortSignal,
   attempt: () => Promise<Result<Value, CallProblem>>,
-): Promise<Result<Value, CallProblem>> => {
-  let response = await attempt();
-  for (const pauseMs of RETRY_DELAYS_MS) {
-    if (response.ok || signal.aborted) break;
-    if (response.problem.kind !== 'unreachable' && response.problem.kind !== 'throttled') break;
-    await clock.sleepUntil(clock.now() + pauseMs, signal).catch(() => {});
-    response = await attempt();
-  }
-  return response;
-};
+): Promise<Result<Value, CallProblem>> =>
+  retry(attempt, {
+    maxAttempts: RETRY_DELAYS_MS.length + 1,
+    shouldRetry: (response) =>
+      !response.ok && !signal.aborted && ['unreachable', 'throttled'].includes(response.problem.kind),
+    beforeRetry: (index) => clock.sleepUntil(clock.now() + (RETRY_DELAYS_MS[index] ?? 0), signal).catch(() => {}),
+  });
 
 /** Releases the lock of a rollout that cannot start, so that no other run has to wait for the Lease to expire. */
 const releaseUnusedLock = (

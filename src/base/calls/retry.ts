@@ -5,17 +5,35 @@ import type { Ms, Result } from '../util/units.ts';
 export const sleepUncancelled = (clock: Clock, ms: Ms): Promise<void> =>
   clock.sleepUntil(clock.now() + ms, new AbortController().signal);
 
-/** Calls `attempt` until it succeeds or `tries` is reached, and returns its last result. */
-export const retryUntilOk = async <Value>(
-  clock: Clock,
-  { tries, pauseMs }: { readonly tries: number; readonly pauseMs: Ms },
-  attempt: (isRetry: boolean) => Promise<Result<Value, string>>,
-): Promise<Result<Value, string>> => {
-  for (let attemptIndex = 0; ; attemptIndex += 1) {
-    const result = await attempt(attemptIndex > 0);
-    if (result.ok || attemptIndex + 1 >= tries) return result;
-    await sleepUncancelled(clock, pauseMs);
+interface RetryPolicy<Value> {
+  readonly maxAttempts: number;
+  readonly shouldRetry: (result: Value) => boolean;
+  /** Runs between two attempts, usually to wait. `index` is that of the failed attempt. */
+  readonly beforeRetry?: (index: number, result: Value) => Promise<unknown>;
+}
+
+/** Repeats an attempt as the policy says, and returns its last result. The first attempt has the index 0. */
+export const retry = async <Value>(
+  attempt: (index: number) => Promise<Value>,
+  { maxAttempts, shouldRetry, beforeRetry }: RetryPolicy<Value>,
+): Promise<Value> => {
+  for (let index = 0; ; index += 1) {
+    const result = await attempt(index);
+    if (index + 1 >= maxAttempts || !shouldRetry(result)) return result;
+    await beforeRetry?.(index, result);
   }
 };
 
+export const retryUntilOk = <Value>(
+  clock: Clock,
+  { tries, pauseMs }: { readonly tries: number; readonly pauseMs: Ms },
+  attempt: (isRetry: boolean) => Promise<Result<Value, string>>,
+): Promise<Result<Value, string>> =>
+  retry((index) => attempt(index > 0), {
+    maxAttempts: tries,
+    shouldRetry: (result) => !result.ok,
+    beforeRetry: () => sleepUncancelled(clock, pauseMs),
+  });
+
+/** Limits one API request. A cancellation does not abort it, because cleanup must continue after one. */
 export const createApiTimeout = (): AbortSignal => AbortSignal.timeout(15_000);

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Ms } from '../util/units.ts';
-import { type Infer, instantSchema, textSchema } from './schema.ts';
+import { instantSchema, textSchema } from './schema.ts';
 
 export const disruptionSchema = z.object({
   /** What happened to the pods, such as `pod web-canary-1 was evicted (EvictionByEvictionAPI)`. */
@@ -11,7 +11,6 @@ export const disruptionSchema = z.object({
   /** When the canary had its users again. Null until then. */
   restoredAt: instantSchema.nullable(),
 });
-export type Disruption = Infer<typeof disruptionSchema>;
 
 interface PeriodWithoutCanary {
   readonly startedAt: Ms;

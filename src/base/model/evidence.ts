@@ -56,9 +56,9 @@ export const evidenceSchema = z.object({
    */
   starts: z.array(evidenceStartSchema).max(1000),
   /**
-   * For each version, the log-likelihood ratios for the hypothesis that its error rate exceeds the metric's `ceiling`.
-   * Each list holds one set of ratios for each entry of `starts`. The lists are empty if no ceiling applies. For a
-   * latency metric, it applies only at the user's `bound`.
+   * `subject` has the log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `ceiling`, one
+   * set for each entry of `starts`. It is empty if no ceiling applies. For a latency metric, it applies only at the
+   * user's `bound`. `reference` is unused, but released versions cannot read a state without it.
    */
   ceiling: z.object({ subject: logRatiosSchema, reference: logRatiosSchema }),
   /**

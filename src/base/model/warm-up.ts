@@ -30,11 +30,6 @@ export const podAgesSchema = z.object({
    */
   progressByPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })).exactOptional(),
 });
-/**
- * When the version under test (normally the canary) last got new pods, how many were ready, and its request count since
- * then.
- */
-export type PodAges = Infer<typeof podAgesSchema>;
 
 /** What one pod of the version under test did in one scrape, or in several consecutive ones. */
 export interface PodPeriod {

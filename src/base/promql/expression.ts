@@ -2,7 +2,7 @@
 // notation are dropped.
 
 import { findPlaceholders } from '../model/placeholders.ts';
-import { parsePromqlDuration } from '../util/promql-duration.ts';
+import { parseDuration } from '../util/duration.ts';
 import type { Ms } from '../util/units.ts';
 import { compileLabelMatcher, formatSelector, type LabelMatcher } from './matcher.ts';
 import { parseSelectorNode, readPromqlIdentifier, type SelectorText } from './selectors.ts';
@@ -169,7 +169,7 @@ const wrapInRangeOrOffset = (operand: Expression, node: SyntaxNode, query: strin
  * https://prometheus.io/docs/prometheus/latest/querying/basics/#float-literals-and-time-durations
  */
 const parseDurationLiteral = (text: string): Ms | null => {
-  const ms = parsePromqlDuration(text) ?? 1000 * parseNumberLiteral(text);
+  const ms = parseDuration(text) ?? 1000 * parseNumberLiteral(text);
   return Number.isFinite(ms) ? ms : null;
 };
 
@@ -177,7 +177,7 @@ const parseNumberLiteral = (literal: string): number => {
   const sign = literal.startsWith('-') ? -1 : 1;
   const digits = ('+-'.includes(literal.charAt(0)) ? literal.slice(1) : literal).trim().replaceAll('_', '');
   if (digits.toLowerCase() === 'inf') return sign * Number.POSITIVE_INFINITY;
-  const ms = parsePromqlDuration(digits);
+  const ms = parseDuration(digits);
   return sign * (ms === null ? Number(digits) : ms / 1000);
 };
 

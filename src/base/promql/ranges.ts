@@ -1,6 +1,6 @@
 // Determines how far back a PromQL query reads, and how its value depends on the length of that range.
 import { findPlaceholders } from '../model/placeholders.ts';
-import { parsePromqlDuration } from '../util/promql-duration.ts';
+import { parseDuration } from '../util/duration.ts';
 import type { Ms } from '../util/units.ts';
 import { evaluateConstantExpression, findFilteredOperand, toLinearForm } from './arithmetic.ts';
 import {
@@ -152,7 +152,7 @@ export const findShortestRange = (query: string): { readonly text: string; reado
   let shortestRange: { text: string; ms: Ms } | null = null;
   for (const node of findSyntaxNodesByName(parseSyntaxTree(query), 'MatrixSelector')) {
     const text = getSyntaxNodeSourceText(node.getChild('DurationExpr'), query).trim();
-    const ms = parsePromqlDuration(text);
+    const ms = parseDuration(text);
     if (ms !== null && (shortestRange === null || ms < shortestRange.ms)) shortestRange = { text, ms };
   }
   return shortestRange;

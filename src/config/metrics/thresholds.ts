@@ -3,7 +3,7 @@
 import type { CountedSpec, MeasuredSpec } from '../../base/model/metric-spec.ts';
 import { evaluateConstantExpression } from '../../base/promql/arithmetic.ts';
 import { isBinaryOperation, parsePromql } from '../../base/promql/expression.ts';
-import { parseDuration } from '../text/durations.ts';
+import { parseDurationInput } from '../text/durations.ts';
 import {
   computeMaxBurnRate,
   computeSloErrorRateCeiling,
@@ -74,7 +74,7 @@ const suggestThresholdFromComparison = (query: string): string => {
 const readMeasurementInterval = ({ readScalar, report }: MetricFields): number => {
   const tree = readScalar('every');
   if (tree === null) return DEFAULT_EVERY_MS;
-  const every = parseDuration(tree.text, MIN_EVERY_MS);
+  const every = parseDurationInput(tree.text, MIN_EVERY_MS);
   if (every.ok) return every.value;
   report(tree.place, every.problem);
   return DEFAULT_EVERY_MS;

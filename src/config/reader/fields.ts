@@ -4,7 +4,7 @@ import type { KubeObject } from '../../base/kube/objects.ts';
 import { getOwnValue } from '../../base/util/shape.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { getInputDefinition, type InputChoice, type InputName, type InputNameWith } from '../inputs/inputs.ts';
-import { MAX_DURATION_MS, MS_PER_SECOND, parseDuration, parseDurationConstant } from '../text/durations.ts';
+import { MAX_DURATION_MS, MS_PER_SECOND, parseDurationConstant, parseDurationInput } from '../text/durations.ts';
 import type { WorkspaceFileResult } from '../text/path.ts';
 import type { ConfigReporter } from '../text/reporter.ts';
 import { findMapEntry, type MapTree, type ScalarTree, type SourcePosition, type Tree } from '../text/tree.ts';
@@ -70,7 +70,7 @@ export const readOptionalDurationInput = (
   const { minDuration, maxDuration } = getInputDefinition(name);
   const minMs = minDuration === null ? MS_PER_SECOND : parseDurationConstant(minDuration);
   const maxMs = maxDuration === null ? MAX_DURATION_MS : parseDurationConstant(maxDuration);
-  const duration = parseDuration(tree.text.trim(), minMs, maxMs);
+  const duration = parseDurationInput(tree.text.trim(), minMs, maxMs);
   if (duration.ok) return duration.value;
   reader.report(tree.place, duration.problem, 'invalid-duration');
   return null;

@@ -5,7 +5,7 @@ import type { Json, Ms } from '../../base/util/units.ts';
 import { CHECK_KEYS } from '../inputs/config-file-shape.ts';
 import { hasMisspeltKey, reportUnknownKeys } from '../reader/entry-keys.ts';
 import { type ConfigReader, getScalarField, getValidInput } from '../reader/fields.ts';
-import { MS_PER_MINUTE, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
+import { MS_PER_MINUTE, MS_PER_SECOND, parseDurationInput } from '../text/durations.ts';
 import { isPortNumberOrName } from '../text/names.ts';
 import { findMapEntry, type MapTree, type ScalarTree, type SourcePosition } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
@@ -186,7 +186,7 @@ export const readCheckTimeout = (
   { report }: ConfigReader,
 ): Ms | null => {
   if (node === null) return null;
-  const timeout = parseDuration(node.text.trim(), minMs, maxMs);
+  const timeout = parseDurationInput(node.text.trim(), minMs, maxMs);
   if (!timeout.ok) report(node.place, timeout.problem);
   return timeout.ok ? timeout.value : null;
 };

@@ -14,7 +14,7 @@ import {
   readOptionalChoiceInput,
   rejectInputIfSet,
 } from '../reader/fields.ts';
-import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
+import { formatDurationInput, MS_PER_SECOND, parseDurationInput } from '../text/durations.ts';
 import { type MapTree, type ScalarTree, type SourcePosition, splitOnCommasAndLines } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
 import { withZeroWeightMatchStep } from './header-routing.ts';
@@ -228,7 +228,7 @@ const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => 
   const weight = weightTree === null ? null : parseWeightInput(weightTree.text.trim());
   if (weightTree !== null && weight?.ok === false) reader.report(weightTree.place, weight.problem);
   const intervalTree = getScalar('interval');
-  const interval = intervalTree === null ? null : parseDuration(intervalTree.text.trim(), MS_PER_SECOND);
+  const interval = intervalTree === null ? null : parseDurationInput(intervalTree.text.trim(), MS_PER_SECOND);
   if (intervalTree !== null && interval?.ok === false) reader.report(intervalTree.place, interval.problem);
   if (weight?.ok !== true || interval?.ok === false) return null;
   return {

@@ -1,10 +1,10 @@
+import { parseDuration } from '../../base/util/duration.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import { quoteUserValue } from './words.ts';
 
 export const MS_PER_SECOND = 1_000;
 export const MS_PER_MINUTE = 60 * MS_PER_SECOND;
 export const MS_PER_HOUR = 60 * MS_PER_MINUTE;
-const MS_PER_DAY = 24 * MS_PER_HOUR;
 
 /**
  * The maximum for duration inputs equals GitHub's job time limit on self-hosted runners. It is also far below the
@@ -12,15 +12,15 @@ const MS_PER_DAY = 24 * MS_PER_HOUR;
  */
 export const MAX_DURATION_MS: Ms = 120 * MS_PER_HOUR;
 
-/** The accepted spellings of each time unit, from the largest unit to the smallest. */
-const UNITS: readonly (readonly [lengthMs: Ms, spellings: RegExp])[] = [
-  [MS_PER_DAY, /^(?:d|days?)$/],
-  [MS_PER_HOUR, /^(?:h|hrs?|hours?)$/],
-  [MS_PER_MINUTE, /^(?:m|mins?|minutes?)$/],
-  [MS_PER_SECOND, /^(?:s|secs?|seconds?)$/],
-  [1, /^(?:ms|msecs?|milliseconds?)$/],
-];
-const NUMBER_WITH_UNIT = /(\d{1,9}(?:\.\d{1,6})?)\s*([a-z]+)\s*/y;
+/** The longer spellings of each time unit that inputs accept. */
+const UNIT_SPELLINGS = {
+  d: /^days?$/,
+  h: /^(?:hrs?|hours?)$/,
+  m: /^(?:mins?|minutes?)$/,
+  s: /^(?:secs?|seconds?)$/,
+  ms: /^(?:msecs?|milliseconds?)$/,
+};
+const UNITS_IN_ORDER = /^(?:[\d.]+d)?(?:[\d.]+h)?(?:[\d.]+m)?(?:[\d.]+s)?(?:[\d.]+ms)?$/;
 const SUB_SECOND_DURATION = /^[\d.]+\s*(?:ms|us|µs|ns)$/;
 
 /** Formats a duration of whole seconds in input syntax, such as `1h30m`, `45s` or `0s`. */
@@ -41,8 +41,8 @@ export const formatDurationInput = (duration: Ms): string => {
  * Parses `60s`, `5m`, `1h30m`, `60 s`, `1 min` or `0.5h` to milliseconds. A bare number is rejected, because a wrong
  * guess at its unit changes how long a bad version gets traffic.
  */
-export const parseDuration = (text: string, minMs: Ms, maxMs: Ms = MAX_DURATION_MS): Result<Ms, string> => {
-  const duration = parseMilliseconds(text.toLowerCase());
+export const parseDurationInput = (text: string, minMs: Ms, maxMs: Ms = MAX_DURATION_MS): Result<Ms, string> => {
+  const duration = parseSpelledDuration(text.toLowerCase());
   if (duration === null || duration % MS_PER_SECOND !== 0) return problem(describeInvalidDuration(text, minMs));
   if (duration < minMs)
     return problem(`${quoteUserValue(text)} is too short. The minimum is \`${formatDurationInput(minMs)}\``);
@@ -55,24 +55,17 @@ export const parseDuration = (text: string, minMs: Ms, maxMs: Ms = MAX_DURATION_
  * Parses a duration from the table of inputs. Throws if it is invalid, because that is a bug and not a user's error.
  */
 export const parseDurationConstant = (text: string): Ms => {
-  const duration = parseMilliseconds(text);
+  const duration = parseDuration(text);
   if (duration === null) throw new Error(`Invalid duration in the table of inputs: ${text}`);
   return duration;
 };
 
 /** Returns null if the text is not a duration, or if its units are out of order, as in the likely typo `30s1h`. */
-const parseMilliseconds = (text: string): Ms | null => {
-  let [total, offset, lastUnitIndex] = [0, 0, -1];
-  while (offset < text.length) {
-    NUMBER_WITH_UNIT.lastIndex = offset;
-    const [matchedText = '', count = '', word = ''] = NUMBER_WITH_UNIT.exec(text) ?? [];
-    const unitIndex = UNITS.findIndex(([, words]) => words.test(word));
-    if (unitIndex <= lastUnitIndex) return null;
-    total += Number(count) * (UNITS[unitIndex]?.[0] ?? 0);
-    offset += matchedText.length;
-    lastUnitIndex = unitIndex;
-  }
-  return lastUnitIndex < 0 ? null : Math.round(total);
+const parseSpelledDuration = (text: string): Ms | null => {
+  const shortenUnit = (word: string): string =>
+    Object.entries(UNIT_SPELLINGS).find(([, spellings]) => spellings.test(word))?.[0] ?? word;
+  const compactText = text.replace(/(?<=\d)\s*([a-z]+)(?:\s+(?=\d|$))?/g, (_, word: string) => shortenUnit(word));
+  return UNITS_IN_ORDER.test(compactText) ? parseDuration(compactText) : null;
 };
 
 /**

@@ -4,7 +4,7 @@ import type { ProviderKind } from '../../base/model/provider-kind.ts';
 import type { ProviderSpec } from '../../base/model/providers-spec.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
-import { formatDurationInput, MS_PER_HOUR, MS_PER_MINUTE, parseDuration } from '../text/durations.ts';
+import { formatDurationInput, MS_PER_HOUR, MS_PER_MINUTE, parseDurationInput } from '../text/durations.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { formatBacktickList, suggestClosestName } from '../text/words.ts';
 
@@ -62,7 +62,7 @@ export const readVendorSettings = (
   });
   const readDurationSetting = (name: string, defaultValue: Ms, minMs: Ms, maxMs: Ms): Ms => {
     const text = userSettings.get(name);
-    const result = text === undefined ? null : parseDuration(text, minMs, maxMs);
+    const result = text === undefined ? null : parseDurationInput(text, minMs, maxMs);
     if (result?.ok === false)
       report(
         `\`${name}\` must be a duration from \`${formatDurationInput(minMs)}\` to \`${formatDurationInput(maxMs)}\`. The default is \`${formatDurationInput(defaultValue)}\``,

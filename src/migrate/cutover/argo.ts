@@ -1,5 +1,6 @@
 import { JsonPatch, type PatchOperation } from '../../base/kube/json-patch.ts';
 import { DEPLOYMENT } from '../../base/kube/objects.ts';
+import { quoteShellWord } from '../../base/util/quote.ts';
 import { ok, problem } from '../../base/util/units.ts';
 import { formatSourceName, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import { isSourceOwnedBy } from '../read/sources.ts';
@@ -38,7 +39,6 @@ import {
   formatKubectlPrefix,
   formatPatchWithShellVariables,
   GUARD_STEP_DESCRIPTION,
-  quoteForPosixShell,
 } from './script.ts';
 
 /**
@@ -152,7 +152,7 @@ const buildDrainRolloutPodsCommands = ({ deployment, exclusiveServices }: ArgoCu
   const replicaSetsJsonPath = String.raw`'{range .items[?(@.spec.replicas>0)]}{.metadata.ownerReferences[0].name} {.metadata.labels.pod-template-hash}{"\n"}{end}'`;
   if (exclusiveServices.length === 0) return [];
   return [
-    `hash=$(${formatKubectlPrefix(deployment)} get replicasets -l pod-template-hash -o jsonpath=${replicaSetsJsonPath} | awk -v name=${quoteForPosixShell(deployment.name)} '$1 == name { print $2 }')`,
+    `hash=$(${formatKubectlPrefix(deployment)} get replicasets -l pod-template-hash -o jsonpath=${replicaSetsJsonPath} | awk -v name=${quoteShellWord(deployment.name)} '$1 == name { print $2 }')`,
     'test -n "$hash"',
     ...exclusiveServices.map((service) =>
       formatPatchWithShellVariables(service, '{"spec":{"selector":{"pod-template-hash":"$hash"}}}'),

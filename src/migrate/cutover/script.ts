@@ -1,5 +1,6 @@
 import { HPA_KIND, type KubeObject, SCALED_OBJECT } from '../../base/kube/objects.ts';
 import { describeManagingTool, findManagingTool } from '../../base/kube/owner.ts';
+import { quoteShellWord } from '../../base/util/quote.ts';
 import type { Result } from '../../base/util/units.ts';
 import { formatSourceName, getRootField, getSpecField, type SourceObject } from '../read/field.ts';
 import { isSourceOfKind } from '../read/sources.ts';
@@ -28,26 +29,19 @@ export interface CutoverPlan {
  */
 export type CutoverResult = Result<CutoverPlan, string>;
 
-/** Quotes any text as a single word for a POSIX shell. */
-export const quoteForPosixShell = (text: string): string =>
-  /^[\w./=:-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
-
 export type SourceObjectRef = Pick<SourceObject, 'groupKind' | 'name' | 'namespace'>;
 
 export const formatKubectlPrefix = ({ namespace }: SourceObjectRef): string =>
-  `kubectl -n ${quoteForPosixShell(namespace ?? '')}`;
+  `kubectl -n ${quoteShellWord(namespace ?? '')}`;
 
 /**
  * Formats a kubectl command for one object. The object's kind is written with its API group, because a cluster may have
  * several kinds named `Rollout` or `Canary`.
  */
 export const formatKubectlCommand = (verb: string, object: SourceObjectRef, ...rest: readonly string[]): string =>
-  [
-    formatKubectlPrefix(object),
-    verb,
-    quoteForPosixShell(`${object.groupKind.toLowerCase()}/${object.name}`),
-    ...rest,
-  ].join(' ');
+  [formatKubectlPrefix(object), verb, quoteShellWord(`${object.groupKind.toLowerCase()}/${object.name}`), ...rest].join(
+    ' ',
+  );
 
 /** Builds a command substitution that reads these fields from the object when the script runs. */
 export const formatKubectlGetSubstitution = (object: SourceObjectRef, ...paths: readonly string[]): string =>
@@ -59,7 +53,7 @@ export const formatKubectlPatch = (object: SourceObjectRef, body: object): strin
     object,
     `--type=${Array.isArray(body) ? 'json' : 'merge'}`,
     '-p',
-    quoteForPosixShell(JSON.stringify(body)),
+    quoteShellWord(JSON.stringify(body)),
   );
 
 /**
@@ -75,7 +69,7 @@ export const formatPatchWithShellVariables = (object: SourceObjectRef, json: str
  */
 export const buildAssertObjectUnchangedCommand = (source: SourceObject, ...paths: readonly string[]): string => {
   const allPaths = ['metadata.uid', ...paths];
-  return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => getRootField(source).text(...path.split('.'))).join(' '))}`;
+  return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteShellWord(allPaths.map((path) => getRootField(source).text(...path.split('.'))).join(' '))}`;
 };
 
 export const GUARD_STEP_DESCRIPTION =

@@ -1,6 +1,6 @@
 import { asArray, asRecord, isRecord } from '../../base/util/shape.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { parseDuration } from '../../config/text/durations.ts';
+import { parseDurationInput } from '../../config/text/durations.ts';
 import { appendKeyPath } from '../../config/text/words.ts';
 
 export type SourceFieldPath = readonly (string | number)[];
@@ -105,7 +105,7 @@ export const parseFiniteNumber = (text: string): number | null =>
 
 /** A number without a unit means seconds, as it does in the resources that `migrate` reads. */
 export const parseDurationOrSeconds = (text: string): Ms | null => {
-  const duration = parseDuration(/^\d+$/.test(text) ? `${text}s` : text, 0, Number.MAX_SAFE_INTEGER);
+  const duration = parseDurationInput(/^\d+$/.test(text) ? `${text}s` : text, 0, Number.MAX_SAFE_INTEGER);
   return duration.ok ? duration.value : null;
 };
 

@@ -2,6 +2,7 @@
 // no access to the registry.
 
 import { readPodWarnings } from '../../base/calls/read-pod-warnings.ts';
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import { asBuiltInKind } from '../../base/kube/built-in.ts';
 import type { ContainerEntry, Deployment } from '../../base/kube/deployment.ts';
 import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../../base/kube/fencing-tokens.ts';
@@ -31,7 +32,6 @@ export interface DigestPullContext {
 
 const PULL_POD_LABEL = `${ANNOTATION_PREFIX}pull`;
 const POLL_MS: Ms = 1_000;
-const createRequestTimeout = (): AbortSignal => AbortSignal.timeout(15_000);
 
 /**
  * The pod spec fields that determine where stable's pods run, which credentials pull their images, and whether
@@ -99,7 +99,7 @@ const createKubeObject = (
   const body = toJson({ apiVersion, kind, metadata: { name, namespace, ...metadata }, ...rest });
   return cluster.send(
     { verb: 'create', ref, contentType: 'application/json', body },
-    { dryRun: false, signal: createRequestTimeout() },
+    { dryRun: false, signal: createApiTimeout() },
   );
 };
 
@@ -116,7 +116,7 @@ const deleteImagePullPod = async (
   const body = { preconditions: { uid }, propagationPolicy: 'Background' };
   await cluster.send(
     { verb: 'delete', ref: createObjectRef(CONFIG_MAP, namespace, name), contentType: 'application/json', body },
-    { dryRun: false, signal: createRequestTimeout() },
+    { dryRun: false, signal: createApiTimeout() },
   );
 };
 
@@ -126,7 +126,7 @@ const deleteImagePullPod = async (
  */
 const deleteLeftoverImagePullPods = async (context: DigestPullContext, selector: string): Promise<void> => {
   const { cluster, clock, namespace, timeoutMs } = context;
-  const podList = await cluster.list(createListRef(POD, namespace, selector), createRequestTimeout());
+  const podList = await cluster.list(createListRef(POD, namespace, selector), createApiTimeout());
   for (const { metadata } of podList.kind === 'ok' ? podList.value : [])
     if (clock.now() - Date.parse(metadata.creationTimestamp ?? '') > timeoutMs)
       await deleteImagePullPod(context, metadata.name, metadata.ownerReferences?.[0]?.uid);
@@ -160,7 +160,7 @@ const waitForPulledDigest = async (
   const { cluster, clock, cancelSignal, namespace, timeoutMs } = context;
   const deadline = clock.now() + timeoutMs;
   for (;;) {
-    const podList = await cluster.list(createListRef(POD, namespace, selector), createRequestTimeout());
+    const podList = await cluster.list(createListRef(POD, namespace, selector), createApiTimeout());
     const pods = podList.kind === 'ok' ? podList.value.filter(({ metadata }) => metadata.name === name) : [];
     const wait = { now: clock.now(), timeoutMs };
     const warnings = await readPodWarnings(cluster, pods, wait);

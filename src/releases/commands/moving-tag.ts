@@ -1,6 +1,7 @@
 // Releases a moving tag that stable already uses, such as `latest`, by its digest. Stable is first pinned to the digest
 // that it runs. Otherwise a restarted stable pod would pull the build that is still being analysed.
 
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import { createFinding, type Finding } from '../../base/findings/finding.ts';
 import { isReadyConditionTrue } from '../../base/kube/conditions.ts';
 import {
@@ -62,8 +63,6 @@ export interface ResolvedTags {
 const UNKNOWN_DIGEST = `sha256:${'0'.repeat(64)}`;
 const USE_DIGEST_ADVICE =
   'Pass the digest in `image` (`NAME@sha256:…`), or give each build a unique tag such as the commit SHA.';
-
-const createRequestTimeout = (): AbortSignal => AbortSignal.timeout(15_000);
 
 const buildStableDeploymentRef = ({ spec, cluster }: TagInput): ObjectRef =>
   createObjectRef(DEPLOYMENT, spec.namespace ?? cluster.defaultNamespace, spec.deployment);
@@ -260,16 +259,16 @@ const pinStableImagesAndWaitForUpdate = async (
     containers.flatMap((container) => buildSetImageOperations(container, `${container.image}@${digest}`)),
   );
   const patch = JsonPatch.request(ref, [JsonPatch.test('/metadata/uid', stable.metadata.uid ?? ''), ...changes]);
-  const patchResult = await cluster.send(patch, { dryRun: false, signal: createRequestTimeout() });
+  const patchResult = await cluster.send(patch, { dryRun: false, signal: createApiTimeout() });
   if (patchResult.kind !== 'ok') return toApiErrorFinding(patchResult, formatObjectRef(ref), cluster.server);
   const owners = (stable.metadata.managedFields ?? []).filter(isDeployToolEntry);
   // If this fails, the end of the rollout still removes the action's field manager.
-  await updateManagedFields(cluster, ref, (live) => giveFieldsToOwners(live, owners), createRequestTimeout());
+  await updateManagedFields(cluster, ref, (live) => giveFieldsToOwners(live, owners), createApiTimeout());
   const timeoutMs = spec.readyTimeoutMs * Math.max(1, parseDeployment(stable).replicas);
   const startedAt = clock.now();
   while (!cancelSignal.aborted && clock.now() - startedAt < timeoutMs) {
     const isFinished = clock.now() - startedAt < spec.readyTimeoutMs ? isDeploymentRolledOut : isDeploymentMostlyReady;
-    const stableResult = await cluster.read(ref, createRequestTimeout());
+    const stableResult = await cluster.read(ref, createApiTimeout());
     if (stableResult.kind === 'ok' && isFinished(parseDeployment(stableResult.value))) return null;
     await clock.sleepUntil(clock.now() + 1_000, cancelSignal).catch(() => undefined);
   }

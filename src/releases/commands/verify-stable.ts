@@ -1,15 +1,14 @@
 // Reads stable back at the end of a release without a canary.
 
-import { createApiTimeout, retryUntilOk } from '../../base/calls/retry.ts';
+import { createApiTimeout, retry, sleepUncancelled } from '../../base/calls/retry.ts';
 import { stripImageTagAndDigest, withoutImageDigest } from '../../base/kube/image-name.ts';
 import { formatObjectRef, toCacheKey } from '../../base/kube/refs.ts';
 import { listWorkloadImages } from '../../base/kube/workloads.ts';
 import type { Reason } from '../../base/model/reason.ts';
-import { ok, problem } from '../../base/util/units.ts';
 import type { JobDependencies } from '../../core/rollout/run.ts';
 import type { NamedDeployment, WholeReleasePlan } from '../whole-release/plan.ts';
 
-const RETRIES = { tries: 10, pauseMs: 2_000 } as const;
+const MAX_READ_ATTEMPTS = 10;
 
 const getImageTag = (image: string): string => withoutImageDigest(image).slice(stripImageTagAndDigest(image).length);
 
@@ -25,15 +24,14 @@ const verifyDeployment = async (
   { ref, live, plannedObject }: NamedDeployment,
 ): Promise<Reason | null> => {
   const name = formatObjectRef(ref);
-  const read = await retryUntilOk(clock, RETRIES, async () => {
-    const response = await cluster.read(ref, createApiTimeout());
-    if (response.kind === 'missing') return ok(null);
-    return response.kind === 'ok' ? ok(response.value) : problem(response.message);
+  const read = await retry(() => cluster.read(ref, createApiTimeout()), {
+    maxAttempts: MAX_READ_ATTEMPTS,
+    shouldRetry: ({ kind }) => kind !== 'ok' && kind !== 'missing',
+    beforeRetry: () => sleepUncancelled(clock, 2_000),
   });
-  if (!read.ok)
-    return { code: 'cluster-unreachable', text: `Could not read ${name} back: ${read.problem}`, metric: null };
-  if (read.value === null) return { code: 'stable-not-updated', text: `${name} does not exist`, metric: null };
-
+  if (read.kind === 'missing') return { code: 'stable-not-updated', text: `${name} does not exist`, metric: null };
+  if (read.kind !== 'ok')
+    return { code: 'cluster-unreachable', text: `Could not read ${name} back: ${read.message}`, metric: null };
   const images = listWorkloadImages(read.value);
   for (const planned of listWorkloadImages(plannedObject?.afterRelease ?? live)) {
     const image = images.find(({ container }) => container === planned.container)?.image;

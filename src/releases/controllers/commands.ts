@@ -1,3 +1,4 @@
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { CommandName } from '../../base/model/command.ts';
 import { isControllerReleaseOver } from '../../base/model/controller.ts';
@@ -11,7 +12,7 @@ import { checkRbacPermissions } from '../../preflight/permissions/rbac.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { describeControllerStatus } from '../../report/controllers/describe.ts';
 import { createOutcomeReason } from './adapters/shared.ts';
-import { type ControllerContext, type ControllerPoll, createApiCallTimeout, type TrackedRelease } from './context.ts';
+import type { ControllerContext, ControllerPoll, TrackedRelease } from './context.ts';
 import { findControllerObjectByName, listControllerObjects, markSnapshotStale, pollController } from './observe.ts';
 import { explainUnreachableUntilWeight, listControllerPermissions } from './prepare.ts';
 import { followControllerRelease } from './reconcile.ts';
@@ -179,7 +180,7 @@ export const sendCommandToController = async (
     cluster,
     listControllerPermissions(controllerObject, { starts: false, steers: true }),
     subject.namespace,
-    createApiCallTimeout(),
+    createApiTimeout(),
   );
   if (rbacFindings.length > 0) return toJobResult(rejectWithFindings(rbacFindings, subject));
   const pollResponse = await pollController(input, controllerObject);

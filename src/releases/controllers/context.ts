@@ -1,3 +1,4 @@
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import type { ReleaseNote } from '../../base/model/controller-note.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
@@ -53,16 +54,12 @@ export interface TrackedRelease {
   readonly abortDeniedMessage?: string;
 }
 
-const API_CALL_TIMEOUT_MS: Ms = 15_000;
-
-export const createApiCallTimeout = (): AbortSignal => AbortSignal.timeout(API_CALL_TIMEOUT_MS);
-
 /**
  * Creates a timeout signal that also aborts when the run is cancelled. Calls made after the cancellation get only the
  * timeout, so that cleanup can still run.
  */
 export const createJobTimeout = ({ cancelSignal }: Pick<ControllerContext, 'cancelSignal'>): AbortSignal =>
-  cancelSignal.aborted ? createApiCallTimeout() : AbortSignal.any([cancelSignal, createApiCallTimeout()]);
+  cancelSignal.aborted ? createApiTimeout() : AbortSignal.any([cancelSignal, createApiTimeout()]);
 
 export const sleepUnlessCancelled = (input: ControllerContext, ms: Ms): Promise<void> =>
   input.clock.sleepUntil(input.clock.now() + ms, createJobTimeout(input)).catch(() => undefined);

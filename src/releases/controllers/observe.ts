@@ -1,4 +1,5 @@
 import { readObjects } from '../../base/calls/read-objects.ts';
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import { parseDeployment } from '../../base/kube/deployment.ts';
 import { DEPLOYMENT, type KubeObject, ObjectCache, POD } from '../../base/kube/objects.ts';
 import { hashPodTemplate } from '../../base/kube/pod-template.ts';
@@ -16,7 +17,7 @@ import type { Workload } from '../../base/ports/workload.ts';
 import type { Ms, VersionRole } from '../../base/util/units.ts';
 import { buildRegexFromPodNames } from '../../core/workloads/pods.ts';
 import { listPodTemplateImages } from './adapters/shared.ts';
-import { type ControllerContext, type ControllerPoll, createApiCallTimeout, createJobTimeout } from './context.ts';
+import { type ControllerContext, type ControllerPoll, createJobTimeout } from './context.ts';
 
 type PollContext = Pick<ControllerContext, 'controllers' | 'cluster' | 'clock' | 'cancelSignal'>;
 
@@ -45,7 +46,7 @@ export interface ControllerListing {
 export const listControllerObjects = async (
   { controllers, cluster }: PollContext,
   namespace: string,
-  signal: () => AbortSignal = createApiCallTimeout,
+  signal: () => AbortSignal = createApiTimeout,
 ): Promise<ControllerListing> => {
   const controllersByKind = [
     ...new Map(controllers.map((controller) => [controller.kind.plural, controller])).values(),
@@ -102,7 +103,7 @@ export const findControllerObjectByName = async (
   if (matchByName === undefined) return null;
   const deploymentResponse = await cluster.read(
     createObjectRef(DEPLOYMENT, matchByName.ref.namespace, name),
-    createApiCallTimeout(),
+    createApiTimeout(),
   );
   return deploymentResponse.kind === 'missing' || deploymentResponse.kind === 'forbidden' ? matchByName : null;
 };

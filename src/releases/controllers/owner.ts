@@ -1,6 +1,7 @@
 // Determines whether this action, Flagger or Argo Rollouts releases a workload.
 
 import { readObjects } from '../../base/calls/read-objects.ts';
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import type { RuleId } from '../../base/findings/catalog/index.ts';
 import type { Finding } from '../../base/findings/finding.ts';
 import { hasConfigPosition } from '../../base/findings/position.ts';
@@ -11,7 +12,7 @@ import { serviceSelectsLabels } from '../../base/kube/selecting.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import type { ReasonCode } from '../../base/model/reason.ts';
 import { checkRbacPermissions } from '../../preflight/permissions/rbac.ts';
-import { type ControllerPoll, createApiCallTimeout } from './context.ts';
+import type { ControllerPoll } from './context.ts';
 import {
   type ControllerListing,
   findControllerObjectByName,
@@ -45,7 +46,7 @@ const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: Co
   // Flagger points the Service at its primary. If the Service selects the Deployment's own pods, the Canary is a
   // leftover.
   const ref = createObjectRef(SERVICE, snapshot.ref.namespace, input.spec.service ?? deployment);
-  const readResult = await readObjects(input.cluster, [ref], createApiCallTimeout());
+  const readResult = await readObjects(input.cluster, [ref], createApiTimeout());
   const service = readResult.kind === 'read' ? readResult.cache.get(ref) : null;
   return service !== null && serviceSelectsLabels(service, labels);
 };
@@ -65,8 +66,8 @@ export const findManagingController = async (
   // immediately. The search continues if the inputs are meant for one of those controllers.
   const signal =
     controllerSettings === undefined
-      ? () => AbortSignal.any([input.cancelSignal, createApiCallTimeout()])
-      : createApiCallTimeout;
+      ? () => AbortSignal.any([input.cancelSignal, createApiTimeout()])
+      : createApiTimeout;
   const { snapshots, unlistedKinds } = await listControllerObjects(input, namespace, signal);
   const snapshot = await findControllerObjectByName(input, snapshots, deployment, controllerSettings?.hasExplicitKind);
   if (snapshot !== null && controllerSettings === undefined && (await isDeploymentUnmanaged(input, snapshot)))
@@ -97,7 +98,7 @@ export const withControllerPermissionHints = async (
     return null;
   const permissions = unread.flatMap(({ controller }) => controller.permissions);
   const titles = unread.map(({ controller }) => controller.title).join(' or ');
-  const hints = (await checkRbacPermissions(cluster, permissions, namespace, createApiCallTimeout())).map(
+  const hints = (await checkRbacPermissions(cluster, permissions, namespace, createApiTimeout())).map(
     (rbacFinding): Finding => ({
       ...rbacFinding,
       severity: 'warning',

@@ -1,3 +1,4 @@
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import { createFinding, type Finding, hasErrors, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
 import { parseDeployment } from '../../base/kube/deployment.ts';
@@ -17,7 +18,7 @@ import { findConfigChanges } from '../../preflight/target/config-changes.ts';
 import { checkChangedObjects } from '../../preflight/target/other-resources.ts';
 import { checkPodTemplate } from '../../preflight/target/validate-references.ts';
 import { createOutcomeReason, getRevisionAnnotation, podTemplateMatchesRevision } from './adapters/shared.ts';
-import { type ControllerPoll, createApiCallTimeout } from './context.ts';
+import type { ControllerPoll } from './context.ts';
 import { findPodTemplateObject, findVersionPodOwner, pollController } from './observe.ts';
 import {
   type ControllerReleaseInput,
@@ -116,13 +117,13 @@ const dryRunTemplateWrite = async (
     return { isTemplateApplied };
   }
   const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(templateWorkload));
-  const response = await cluster.send(write, { dryRun: true, signal: createApiCallTimeout() });
+  const response = await cluster.send(write, { dryRun: true, signal: createApiTimeout() });
   if (response.kind !== 'ok') {
     const rejection = toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server);
     report(rejection.rule, rejection);
     return { isTemplateApplied: false };
   }
-  const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: createApiCallTimeout() };
+  const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: createApiTimeout() };
   const newTemplate = parseDeployment(response.value).template;
   const isTemplateApplied = areTemplatesSameVersion(newTemplate, liveTemplate);
   if (spec.manifest === null) return { isTemplateApplied };
@@ -148,7 +149,7 @@ const explainControllerReadFailure = async (
     input.cluster,
     permissions,
     snapshot.ref.namespace,
-    createApiCallTimeout(),
+    createApiTimeout(),
   );
   return rbacFindings.length === 0 ? [failure] : rbacFindings;
 };
@@ -184,9 +185,7 @@ export const runControllerPreflight = async (
   ];
   const earlyFindings = [...obstacles, ...versionFindings];
   checkControllerCompatibility(input, snapshot, version, reportTo(earlyFindings));
-  earlyFindings.push(
-    ...(await checkRbacPermissions(cluster, permissions, snapshot.ref.namespace, createApiCallTimeout())),
-  );
+  earlyFindings.push(...(await checkRbacPermissions(cluster, permissions, snapshot.ref.namespace, createApiTimeout())));
   if (hasErrors(earlyFindings))
     return { kind: 'rejected', findings: withoutAllowedWarnings(earlyFindings, spec.clusterOptions.allow) };
 
@@ -203,12 +202,7 @@ export const runControllerPreflight = async (
     !hasErrors(writeFindings) &&
     snapshot.controller.read(snapshot, revision).phase === 'promoted'
   ) {
-    const otherChanges = await checkChangedObjects(
-      cluster,
-      snapshot.ref.namespace,
-      spec.manifest,
-      createApiCallTimeout(),
-    );
+    const otherChanges = await checkChangedObjects(cluster, snapshot.ref.namespace, spec.manifest, createApiTimeout());
     return { kind: 'unchanged', snapshot, left: [...versionFindings, ...otherChanges] };
   }
 

@@ -1,3 +1,4 @@
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import { readCommandAnnotation } from '../../base/kube/command-annotation.ts';
 import type { WriteRequest } from '../../base/kube/objects.ts';
 import { formatObjectRef } from '../../base/kube/refs.ts';
@@ -12,7 +13,7 @@ import type { Reason } from '../../base/model/reason.ts';
 import { createAbortReason } from '../../base/model/reason.ts';
 import type { CallProblem } from '../../base/ports/cluster.ts';
 import { toCanonicalJson } from '../../base/util/shape.ts';
-import { type ControllerContext, type ControllerPoll, createApiCallTimeout, type TrackedRelease } from './context.ts';
+import type { ControllerContext, ControllerPoll, TrackedRelease } from './context.ts';
 import { buildCommandRemoval, buildLastReleasePatch, buildNotePatch, readReleaseNote } from './release-note.ts';
 import { isTrackedReleasePromoted } from './run-order.ts';
 import { buildCommandRequests, getControllerStatus, updateTrackedRelease, withReleaseWarnings } from './track.ts';
@@ -23,7 +24,7 @@ export const sendRequestsInOrder = async (
   requests: readonly WriteRequest[],
 ): Promise<CallProblem | null> => {
   for (const request of requests) {
-    const response = await cluster.send(request, { dryRun: false, signal: createApiCallTimeout() });
+    const response = await cluster.send(request, { dryRun: false, signal: createApiTimeout() });
     if (response.kind !== 'ok') return response;
   }
   return null;
@@ -41,7 +42,7 @@ export const updateControllerObject = async (
   buildRequests: (freshSnapshot: ControllerPoll, savedNote: ReleaseNote | null) => readonly WriteRequest[],
 ): Promise<CallProblem | null> => {
   for (let attempt = 1; ; attempt += 1) {
-    const response = await input.cluster.read(snapshot.ref, createApiCallTimeout());
+    const response = await input.cluster.read(snapshot.ref, createApiTimeout());
     if (response.kind !== 'ok') return response;
     const requests = buildRequests({ ...snapshot, object: response.value }, readReleaseNote(response.value));
     const writeProblem = await sendRequestsInOrder(input, requests);

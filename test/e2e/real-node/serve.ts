@@ -10,7 +10,7 @@ import { HELM_FOLDER } from './shell.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 
-const quoteForShell = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
+const quoteShellWord = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
 /** Writes a script that runs Bash in the node's network, with a home of its own and the admin's kubeconfig. */
 const writeShellScript = (file: string, home: string): void => {
@@ -25,8 +25,8 @@ const writeShellScript = (file: string, home: string): void => {
     'LANG=C.UTF-8',
   ];
   const script = `#!/bin/sh
-cd ${quoteForShell(home)} || exit
-exec nsenter --target ${process.pid} --net env -i TERM="$TERM" ${variables.map(quoteForShell).join(' ')} bash "$@"
+cd ${quoteShellWord(home)} || exit
+exec nsenter --target ${process.pid} --net env -i TERM="$TERM" ${variables.map(quoteShellWord).join(' ')} bash "$@"
 `;
   fs.writeFileSync(file, script, { mode: 0o755 });
 };

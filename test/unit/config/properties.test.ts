@@ -7,7 +7,7 @@ import { INPUTS } from '../../../src/config/inputs/inputs.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { formatWeightInput } from '../../../src/config/release/weights.ts';
 import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
-import { formatDurationInput, parseDuration } from '../../../src/config/text/durations.ts';
+import { formatDurationInput, parseDurationInput } from '../../../src/config/text/durations.ts';
 import { anyUnicodeString } from '../../any-characters.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
 import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';
@@ -249,7 +249,7 @@ describe('valid inputs', () => {
       fc.property(fc.integer({ min: 0, max: 120 * 3_600 }), (seconds) => {
         const text = formatDurationInput(seconds * 1_000);
 
-        expect(parseDuration(text, 0)).toEqual({ ok: true, value: seconds * 1_000 });
+        expect(parseDurationInput(text, 0)).toEqual({ ok: true, value: seconds * 1_000 });
       }),
       PROPERTY_OPTIONS,
     );

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { quoteForPosixShell, renderCutoverScript } from '../../../src/migrate/cutover/script.ts';
+import { quoteShellWord } from '../../../src/base/util/quote.ts';
+import { renderCutoverScript } from '../../../src/migrate/cutover/script.ts';
 import { createSourceObject } from '../../../src/migrate/read/sources.ts';
 import { convertAllReleases } from '../../../src/migrate/translate.ts';
 import {
@@ -166,5 +167,5 @@ describe('the cutover from Argo Rollouts', () => {
 });
 
 test('quotes text from the cluster as a single shell word', () => {
-  expect(quoteForPosixShell("a'; $(b)")).toBe(String.raw`'a'\''; $(b)'`);
+  expect(quoteShellWord("a'; $(b)")).toBe(String.raw`'a'\''; $(b)'`);
 });

@@ -2,6 +2,7 @@ import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
+import { quoteYamlString } from '../../../base/util/quote.ts';
 import { asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { aboutRoute } from '../base/findings.ts';
 import { truncateQuotedText } from '../base/status.ts';
@@ -24,9 +25,6 @@ const TARGET_TYPE_ANNOTATION = `${ALB_ANNOTATION_PREFIX}target-type`;
 const MAX_QUOTED_LENGTH = 100;
 
 const truncateForMessage = (text: string): string => truncateQuotedText(text, MAX_QUOTED_LENGTH);
-
-/** Formats text as a single-quoted YAML string. */
-const quoteYamlString = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 /**
  * ALB annotations that are keyed by a path's backend name, and must be renamed together with it

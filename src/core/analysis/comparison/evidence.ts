@@ -109,10 +109,7 @@ export const updateEvidence = (
       referenceCounts: addRequestCounts(start.referenceCounts, reference),
       riskDifference: addRiskDifference(start.riskDifference, difference),
     })),
-    ceiling: {
-      subject: updateLimitTest(evidence.ceiling.subject, subject, ceiling),
-      reference: updateLimitTest(evidence.ceiling.reference, reference, ceiling),
-    },
+    ceiling: { ...evidence.ceiling, subject: updateLimitTest(evidence.ceiling.subject, subject, ceiling) },
     floorLogRatios: updateLimitTest(evidence.floorLogRatios, subject, floor),
     upperBoundLogRatios:
       observation.referenceUpperLimit === null
@@ -272,7 +269,7 @@ export const computeEvidenceScore = (evidence: Evidence, { stepCount, ceiling, f
     ceiling === null
       ? flooredScore
       : (1 - CEILING_TEST_WEIGHT) * flooredScore +
-        CEILING_TEST_WEIGHT * computeEvidenceOfExceedingCeiling(evidence, 'subject', stepCount);
+        CEILING_TEST_WEIGHT * computeEvidenceOfExceedingCeiling(evidence, stepCount);
   return Math.min(odds, MAX_EVIDENCE_SCORE);
 };
 
@@ -284,15 +281,12 @@ export const scoreTotals = (subject: RequestCounts, reference: RequestCounts, se
 };
 
 /**
- * Computes the evidence score that a version's failure ratio exceeds the user's `ceiling`. Returns 1 if no ceiling is
- * set. A separate test starts at each of the plan's `steps`, because the version may only exceed the ceiling in a later
- * step.
+ * Computes the evidence score that the failure ratio of the version under test exceeds the user's `ceiling`. Returns 1
+ * if no ceiling is set. A separate test starts at each of the plan's `steps`, because the version may only exceed the
+ * ceiling in a later step.
  */
-export const computeEvidenceOfExceedingCeiling = (
-  { ceiling }: Evidence,
-  version: 'subject' | 'reference',
-  steps = 1,
-): number => Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
+export const computeEvidenceOfExceedingCeiling = ({ ceiling }: Evidence, steps = 1): number =>
+  Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling.subject), steps), MAX_EVIDENCE_SCORE);
 
 /**
  * Finds the step whose sequential test has the strongest evidence against the version under test. `against` selects the

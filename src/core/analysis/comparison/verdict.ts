@@ -193,7 +193,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   // The user's `ceiling` is an absolute limit, which applies whatever the cause.
   const isAboveCeiling =
     getStreamSettings(strongestStream).ceiling !== null &&
-    computeEvidenceOfExceedingCeiling(strongestStream.evidence, 'subject', stepCount) >= analysis.rollbackOdds;
+    computeEvidenceOfExceedingCeiling(strongestStream.evidence, stepCount) >= analysis.rollbackOdds;
   const assessment = isAboveCeiling ? CERTAIN : assessSymptoms(input, symptoms);
   const isExcused = isExcusedAssessment(assessment);
 
@@ -329,8 +329,7 @@ const areBothVersionsAboveCeiling = (
 ): boolean => {
   const { ceiling } = settings;
   const { analysis, stepCount, hasReachedMaxHold } = context;
-  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, 'subject', stepCount) < analysis.rollbackOdds)
-    return false;
+  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, stepCount) < analysis.rollbackOdds) return false;
   const start = findStepWithStrongestEvidence(evidence, stepCount, 'ceiling');
   if (start === null || start.referenceCounts.requests === 0) return false;
   if (start.referenceCounts.failures > ceiling * start.referenceCounts.requests) return true;

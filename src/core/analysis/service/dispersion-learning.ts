@@ -57,7 +57,7 @@ const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
   return {
     ...evidence,
     starts: evidence.starts.map((start) => ({ ...start, logRatios: scaleLogs(start.logRatios) })),
-    ceiling: { subject: scaleLogs(evidence.ceiling.subject), reference: scaleLogs(evidence.ceiling.reference) },
+    ceiling: { ...evidence.ceiling, subject: scaleLogs(evidence.ceiling.subject) },
     floorLogRatios: scaleLogs(evidence.floorLogRatios),
     upperBoundLogRatios: scaleLogs(evidence.upperBoundLogRatios),
   };

@@ -4,7 +4,7 @@
 
 import { readObjects } from '../../../base/calls/read-objects.ts';
 import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
-import { retryUntilOk, sleepUncancelled } from '../../../base/calls/retry.ts';
+import { createApiTimeout, retryUntilOk, sleepUncancelled } from '../../../base/calls/retry.ts';
 import type { Finding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import { findConditionMessage, isDeploymentRolledOut, parseDeployment } from '../../../base/kube/deployment.ts';
@@ -81,8 +81,6 @@ const RETRIES = { tries: 5, pauseMs: POLL_INTERVAL_MS } as const;
 const DELETION_TIMEOUT_MS: Ms = 30_000;
 const POD_NOTES_TIMEOUT_MS: Ms = 5_000;
 
-const createRequestTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_000);
-
 const logFirstReleaseInfo = ({ clock, log }: FirstReleaseInput, text: string): void =>
   log({ at: clock.now(), group: 'First release', level: 'info', text });
 
@@ -129,7 +127,7 @@ export const recoverFirstRelease = async (
   const { newVersion } = workloadRequest;
   if (newVersion.kind !== 'manifest') return null;
   const ref = createObjectRef(DEPLOYMENT, workloadRequest.namespace, workloadRequest.deployment);
-  const readResult = await input.cluster.read(ref, createRequestTimeoutSignal());
+  const readResult = await input.cluster.read(ref, createApiTimeout());
   if (readResult.kind !== 'ok' || readFencingToken(readResult.value, buildFirstReleaseLabel('')) === null) return null;
   const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
   if (acquired.kind !== 'acquired') return null;
@@ -164,7 +162,7 @@ const deleteUnreadyFirstDeployment = async (
   request: WorkloadRequest,
   created: CreatedDeployment,
 ): Promise<void> => {
-  const read = await readObjects(input.cluster, input.workload.discoveryReads(request), createRequestTimeoutSignal());
+  const read = await readObjects(input.cluster, input.workload.discoveryReads(request), createApiTimeout());
   // The Deployment is kept if it is ready, or if its status cannot be read.
   if (read.kind !== 'read' || isCreatedAndReady(input, read.cache, request))
     return removeFirstReleaseLabel(input, created.ref);
@@ -210,13 +208,13 @@ const buildLabelledCreateRequest = ({ createRequest, request: { newVersion } }: 
  * Deployment is ready.
  */
 const removeFirstReleaseLabel = async ({ cluster }: FirstReleaseInput, ref: ObjectRef): Promise<void> => {
-  const readResult = await cluster.read(ref, createRequestTimeoutSignal());
+  const readResult = await cluster.read(ref, createApiTimeout());
   const value = readResult.kind === 'ok' ? readFencingToken(readResult.value, buildFirstReleaseLabel('')) : null;
   if (value === null) return;
   const path = buildFencingTokenPath(ref.kind, buildFirstReleaseLabel(value));
   await cluster.send(JsonPatch.request(ref, [JsonPatch.test(path, value), JsonPatch.remove(path)]), {
     dryRun: false,
-    signal: createRequestTimeoutSignal(),
+    signal: createApiTimeout(),
   });
 };
 
@@ -253,13 +251,13 @@ const createFirstDeployment = (
     const { newVersion } = prepared.request;
     const response = await cluster.send(buildLabelledCreateRequest(prepared), {
       dryRun: false,
-      signal: createRequestTimeoutSignal(),
+      signal: createApiTimeout(),
     });
     if (response.kind === 'ok') return ok({ kind: 'created', deployment: toCreatedDeployment(ref, response.value) });
     if (response.kind === 'unreachable' || response.kind === 'throttled') return problem(response.message);
     if (response.kind !== 'conflict')
       return ok({ kind: 'rejected', code: 'refused-by-cluster', why: response.message });
-    const readResult = isRetry ? await cluster.read(ref, createRequestTimeoutSignal()) : null;
+    const readResult = isRetry ? await cluster.read(ref, createApiTimeout()) : null;
     const desiredTemplate = newVersion.kind === 'manifest' ? newVersion.template : null;
     if (
       readResult?.kind === 'ok' &&
@@ -328,7 +326,7 @@ const awaitDeploymentReady = async (
     const read = await readObjects(
       cluster,
       workload.discoveryReads(request),
-      AbortSignal.any([cancelSignal, createRequestTimeoutSignal()]),
+      AbortSignal.any([cancelSignal, createApiTimeout()]),
     );
     if (read.kind === 'read') {
       cache = read.cache;
@@ -421,7 +419,7 @@ const deleteCreatedDeploymentUnlessChanged = async (
 ): Promise<Result<null, string>> => {
   const giveUpAt = clock.now() + DELETION_TIMEOUT_MS;
   const result = await retryUntilOk<'deleted' | 'changed'>(clock, RETRIES, async () => {
-    const readResult = await cluster.read(ref, createRequestTimeoutSignal());
+    const readResult = await cluster.read(ref, createApiTimeout());
     if (readResult.kind !== 'ok') return readResult.kind === 'missing' ? ok('deleted') : problem(readResult.message);
     const { uid, resourceVersion } = readResult.value.metadata;
     if (uid !== created.uid) return ok('deleted');
@@ -431,12 +429,12 @@ const deleteCreatedDeploymentUnlessChanged = async (
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions, propagationPolicy: 'Foreground' };
     const response = await cluster.send(
       { verb: 'delete', ref, contentType: 'application/json', body },
-      { dryRun: false, signal: createRequestTimeoutSignal() },
+      { dryRun: false, signal: createApiTimeout() },
     );
     if (response.kind !== 'ok') return problem(response.message);
     while (clock.now() < giveUpAt) {
       await sleepUncancelled(clock, POLL_INTERVAL_MS);
-      if ((await cluster.read(ref, createRequestTimeoutSignal())).kind === 'missing') break;
+      if ((await cluster.read(ref, createApiTimeout())).kind === 'missing') break;
     }
     return ok('deleted');
   });

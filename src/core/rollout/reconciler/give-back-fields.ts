@@ -1,4 +1,6 @@
 // Returns the fields of the user's objects to their field managers, once the rollout has stopped writing them.
+
+import { retry } from '../../../base/calls/retry.ts';
 import { hasOtherHolder } from '../../../base/kube/fencing-tokens.ts';
 import { buildManagedFieldsPatch, giveFieldsToOwners, isDeployToolEntry } from '../../../base/kube/field-owners.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../../base/kube/objects.ts';
@@ -20,13 +22,13 @@ export const updateManagedFields = async (
   buildEntries: (live: KubeObject) => readonly ManagedFieldsEntry[],
   signal: AbortSignal,
 ): Promise<CallProblem | null> => {
-  for (let attempt = 1; ; attempt += 1) {
+  const readAndPatch = async (): Promise<CallProblem | null> => {
     const live = await cluster.read(ref, signal);
     const request = live.kind === 'ok' ? buildManagedFieldsPatch(ref, live.value, buildEntries(live.value)) : null;
     const result = request === null ? live : await cluster.send(request, { dryRun: false, signal });
-    if (result.kind === 'ok' || result.kind === 'missing') return null;
-    if (result.kind !== 'conflict' || attempt === MAX_ATTEMPTS) return result;
-  }
+    return result.kind === 'ok' || result.kind === 'missing' ? null : result;
+  };
+  return retry(readAndPatch, { maxAttempts: MAX_ATTEMPTS, shouldRetry: (error) => error?.kind === 'conflict' });
 };
 
 /** Lists the user's objects that a rollout may write. */

@@ -1,3 +1,4 @@
+import { retry } from '../../../base/calls/retry.ts';
 import { isReadyConditionTrue } from '../../../base/kube/conditions.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
 import { listPodPorts } from '../../../base/kube/pod-ports.ts';
@@ -63,14 +64,15 @@ const runSmokeTestWithRetries = async (
   pods: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
-  let lastOutcome: SmokeOutcome = PASSED;
-  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
-    const pod = pods[attempt % pods.length];
-    if (attempt > 0) await context.clock.sleepUntil(context.clock.now() + RETRY_DELAY_MS, signal);
-    if (pod !== undefined) lastOutcome = await sendSmokeTestRequest(context, check, pod, signal);
-    if (lastOutcome.kind === 'passed') return lastOutcome;
-  }
-  return lastOutcome;
+  const tryNextPod = async (index: number): Promise<SmokeOutcome> => {
+    const pod = pods[index % pods.length];
+    return pod === undefined ? PASSED : sendSmokeTestRequest(context, check, pod, signal);
+  };
+  return retry(tryNextPod, {
+    maxAttempts: MAX_ATTEMPTS,
+    shouldRetry: ({ kind }) => kind !== 'passed',
+    beforeRetry: () => context.clock.sleepUntil(context.clock.now() + RETRY_DELAY_MS, signal),
+  });
 };
 
 const sendSmokeTestRequest = async (

@@ -1,5 +1,6 @@
 // Runs the GitHub Actions workflows of the `checks` input.
 
+import { retry } from '../../../base/calls/retry.ts';
 import {
   type CheckExecution,
   formatCheckExecutionId,
@@ -71,10 +72,9 @@ export const pollWorkflowCheck = async (
     return requestedCheck.state === 'asked'
       ? workflowClient.start(dispatch)
       : workflowClient.poll(dispatch, requestedCheck.run);
-  let outcome = await workflowClient.cancel(dispatch, requestedCheck.run);
-  for (let tries = 1; tries < MAX_CANCEL_ATTEMPTS && outcome.kind !== 'cancelled'; tries += 1) {
-    await clock.sleepUntil(clock.now() + CANCEL_RETRY_MS, signal);
-    outcome = await workflowClient.cancel(dispatch, requestedCheck.run);
-  }
-  return outcome;
+  return retry(() => workflowClient.cancel(dispatch, requestedCheck.run), {
+    maxAttempts: MAX_CANCEL_ATTEMPTS,
+    shouldRetry: ({ kind }) => kind !== 'cancelled',
+    beforeRetry: () => clock.sleepUntil(clock.now() + CANCEL_RETRY_MS, signal),
+  });
 };

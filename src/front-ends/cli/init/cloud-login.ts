@@ -2,13 +2,13 @@
 
 import { Scalar } from 'yaml';
 import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { quoteShellWord } from '../../../base/util/quote.ts';
 import { asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { formatWorkflowExpression } from '../../../config/inputs/input-definition.ts';
 import type { CliContext } from '../subcommand.ts';
 import { promptForChoice, promptForText } from './choose.ts';
 import type { StopReason } from './shared.ts';
-import { quoteShellWord } from './shell.ts';
 
 export interface ClusterAddress {
   readonly server: string;

@@ -3,6 +3,7 @@ import { parseDocument } from 'yaml';
 import { getImageRepository } from '../../../base/kube/image-name.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
+import { quoteShellWord } from '../../../base/util/quote.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { formatWorkflowExpression } from '../../../config/inputs/input-definition.ts';
@@ -33,7 +34,6 @@ import { printDiscoveredValue } from './print-discovery.ts';
 import type { ReleaseSetup, RunningApp } from './release-setup.ts';
 import { listRepositoryYamlFiles } from './repository-files.ts';
 import type { StopReason } from './shared.ts';
-import { quoteShellWord } from './shell.ts';
 
 interface InstalledRelease extends HelmRelease {
   readonly chart: ChartIdentity;

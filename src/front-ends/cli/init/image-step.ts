@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { basename, join, matchesGlob, normalize, relative } from 'node:path';
 import { findManifestFiles } from '../../../adapters/system/manifest-files.ts';
+import { quoteShellWord } from '../../../base/util/quote.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { replaceCommitSha } from '../workflow-steps.ts';
-import { quoteShellWord } from './shell.ts';
 
 export interface ImageEdit {
   /** The image's name in the files, without a tag. It may be a placeholder. */

@@ -1,5 +1,6 @@
 // Formats the guesses and the commands that `init` prints at the end.
 import { join, relative } from 'node:path';
+import { quoteShellWord } from '../../../base/util/quote.ts';
 import { findCiVariable, listMatchingSteps } from '../repository-defaults.ts';
 import type { CliContext } from '../subcommand.ts';
 import {
@@ -20,7 +21,6 @@ import { formatGetTokenCommand } from './kubeconfig.ts';
 import type { ReleaseSetup } from './release-setup.ts';
 import type { InputsWithSecretReferences } from './secret-references.ts';
 import { formatServiceAccountUser } from './service-account.ts';
-import { quoteShellWord } from './shell.ts';
 import { isWatchdogInput, WATCHDOG_IMAGE_VARIABLE } from './watchdog.ts';
 
 export interface InitSummary extends InputsWithSecretReferences {

@@ -4,6 +4,7 @@ import { escapePointerSegment } from '../../../base/kube/json-patch.ts';
 import { getApiGroup } from '../../../base/kube/objects.ts';
 import type { ManagingTool } from '../../../base/kube/owner.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { quoteYamlString } from '../../../base/util/quote.ts';
 
 /**
  * One segment of a field path that the rollout writes, such as `spec` or `[checkout]`. The GitOps ignore snippets are
@@ -80,8 +81,6 @@ const joinLines = (texts: readonly string[]): string => texts.join('\n');
 const isJsonPointer = (field: string): boolean => field.startsWith('/');
 const toUniqueJsonPointers = (fields: readonly string[]): readonly string[] =>
   removeDuplicates(fields.map((field) => (isJsonPointer(field) ? field : toJsonPointer(field))));
-
-const quoteYamlString = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 const formatOwnerMetadataYaml = ({ name, namespace }: ManagingTool): readonly string[] => {
   if (name === null) return [];

@@ -10,7 +10,6 @@ import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../base/ports/external-controller.ts';
 import { asCount, asString } from '../../../base/util/shape.ts';
-import type { Ms } from '../../../base/util/units.ts';
 
 export const getStringAtPointer = (object: KubeObject, pointer: string): string =>
   asString(getValueAtPointer(object, pointer)) ?? '';
@@ -79,19 +78,6 @@ export const sanitizeControllerMessage = (message: string): string =>
       )
       .replace(/\b[a-z]+:\/\/\S+/gi, '(URL omitted)'),
   );
-
-const MS_PER_UNIT: Readonly<Record<string, Ms>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-const MAX_DURATION_MS: Ms = 1e11;
-
-/** Parses a Go duration such as `1m30s`. Returns null if the text is not one. */
-export const parseGoDuration = (text: string): Ms | null => {
-  if (text.length > 40 || !/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ms|s|m|h))+$/.test(text)) return null;
-  const parts = [...text.matchAll(/([\d.]+)(ms|s|m|h)/g)];
-  return Math.min(
-    MAX_DURATION_MS,
-    parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (MS_PER_UNIT[unit] ?? 0), 0),
-  );
-};
 
 /** Builds the patch that sets a boolean `spec` field. Returns no request if the field already has that value. */
 export const buildBooleanSpecFieldPatch = (

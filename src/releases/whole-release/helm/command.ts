@@ -1,6 +1,7 @@
 // Parses the `helm` input, and rejects arguments that the action cannot honour.
 import { collectFindings, createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import type { EnvironmentVariables } from '../../../base/ports/host.ts';
+import { parseDuration } from '../../../base/util/duration.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { type HelmFlag, omitHelmFlags, parseHelmArguments } from './flags.ts';
 import { splitShellWords } from './words.ts';
@@ -42,13 +43,6 @@ const UNSUPPORTED_FLAGS: readonly (readonly [RegExp, advice: string])[] = [
 const FALSE_VALUE = /^(?:0|f|F|false|FALSE|False)$/;
 const RELEASE_NAME = /^[a-z0-9](?:[-a-z0-9.]{0,51}[a-z0-9])?$/;
 const STDIN_PATH = /(?:^|[,={])\s*"?(?:-|\/dev\/stdin|\/dev\/fd\/\d+|\/proc\/self\/fd\/\d+)"?\s*(?:$|[,}])/;
-const UNIT_MS: Readonly<Record<string, Ms>> = { h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
-
-const parseGoDuration = (text: string): Ms =>
-  [...text.matchAll(/([\d.]+)(ms|[hms])/g)].reduce(
-    (sum, [, amount, unit]) => sum + Number(amount) * (UNIT_MS[unit ?? ''] ?? 0),
-    0,
-  );
 
 const checkHelmFlags = (flags: readonly HelmFlag[], report: ReportFinding): void => {
   for (const { name, value } of flags) {
@@ -135,7 +129,7 @@ export const parseHelmCommand = (
     chart: operands[2]?.trim() ?? null,
     flags: omitHelmFlags(flags, ['--namespace', '--output']),
     namespace: findLastFlag('--namespace')?.value || environment['HELM_NAMESPACE'] || null,
-    timeoutMs: parseGoDuration(findLastFlag('--timeout')?.value ?? '') || DEFAULT_HELM_TIMEOUT_MS,
+    timeoutMs: parseDuration(findLastFlag('--timeout')?.value ?? '') || DEFAULT_HELM_TIMEOUT_MS,
     storageKind: environment['HELM_DRIVER']?.startsWith('configmap') ? 'ConfigMap' : 'Secret',
     unsetVariables,
     expandedVariables,

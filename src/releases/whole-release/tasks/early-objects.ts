@@ -2,6 +2,7 @@
 import { getApiGroup, getObjectAnnotation, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { ObjectChange } from '../../../base/model/whole-release.ts';
+import { quoteShellWord } from '../../../base/util/quote.ts';
 import {
   buildWriteRequestAsHelmFieldManager,
   HELM_RELEASE_NAME_ANNOTATION,
@@ -125,14 +126,10 @@ export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }
     }),
 });
 
-/** Object names are shell-quoted because the name of a Role can contain any character. */
-const quoteForShell = (word: string): string =>
-  /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-
-/** Formats one `kubectl delete` command for each namespace. */
+/** Formats one `kubectl delete` command for each namespace. The name of a Role can contain any character. */
 export const formatDeleteCommands = (refs: readonly ObjectRef[]): string => {
   const formatKubectlResource = (ref: ObjectRef): string =>
-    quoteForShell(`${[ref.kind.toLowerCase(), getApiGroup(ref)].filter(Boolean).join('.')}/${ref.name}`);
+    quoteShellWord(`${[ref.kind.toLowerCase(), getApiGroup(ref)].filter(Boolean).join('.')}/${ref.name}`);
   return [...Map.groupBy(refs.slice(0, MAX_OBJECTS_IN_COMMAND), ({ namespace }) => namespace)]
     .map(
       ([namespace, group]) =>

@@ -253,20 +253,17 @@ describe('the evidence score of a good release', () => {
     expect(expected(rounds, NO_EVIDENCE)).toBeLessThanOrEqual(1 + ROUNDING_ERROR);
   });
 
-  test.each(['subject', 'reference'] as const)(
-    'the ceiling score is a martingale if the %s fails exactly at the ceiling',
-    (version) => {
-      const settings = buildSettings({ ceiling: 0.25 });
-      const rounds = [0, 0, 1, 2].map((step) => enumerateIndependentFailures({ step, n: 2, rest: 2 }, 0.25, 0.25));
+  test('the ceiling score is a martingale if the canary fails exactly at the ceiling', () => {
+    const settings = buildSettings({ ceiling: 0.25 });
+    const rounds = [0, 0, 1, 2].map((step) => enumerateIndependentFailures({ step, n: 2, rest: 2 }, 0.25, 0.25));
 
-      const { least, most } = computeExpectedDrift(rounds, settings, (evidence) =>
-        computeEvidenceOfExceedingCeiling(evidence, version, 3),
-      );
+    const { least, most } = computeExpectedDrift(rounds, settings, (evidence) =>
+      computeEvidenceOfExceedingCeiling(evidence, 3),
+    );
 
-      expect(least).toBeGreaterThan(-ROUNDING_ERROR);
-      expect(most).toBeLessThan(ROUNDING_ERROR);
-    },
-  );
+    expect(least).toBeGreaterThan(-ROUNDING_ERROR);
+    expect(most).toBeLessThan(ROUNDING_ERROR);
+  });
 });
 
 describe('error probabilities when the score is checked at every poll', () => {

@@ -202,16 +202,11 @@ describe('properties of the evidence score', () => {
           ...[
             ...starts.flatMap(({ logRatios }) => logRatios),
             ...ceiling.subject,
-            ...ceiling.reference,
             ...floorLogRatios,
             ...upperBoundLogRatios,
           ],
           ...[subject, reference].flatMap(({ requests, failures }) => [requests, failures]),
-          ...[
-            computeEvidenceScore(evidence, settings),
-            computeEvidenceOfExceedingCeiling(evidence, 'subject'),
-            computeEvidenceOfExceedingCeiling(evidence, 'reference'),
-          ],
+          ...[computeEvidenceScore(evidence, settings), computeEvidenceOfExceedingCeiling(evidence)],
         ];
 
         expect(numbers.every(Number.isFinite)).toBe(true);
@@ -297,7 +292,7 @@ describe('computeEvidenceScore', () => {
     const settings = { ...DEFAULT_SETTINGS, ceiling: 0.02 };
     const evidence = accumulateEvidence([buildTick(buildCounts(1_000, 60), buildCounts(9_000, 540))], settings);
 
-    const ceilingScore = computeEvidenceOfExceedingCeiling(evidence, 'subject', 5);
+    const ceilingScore = computeEvidenceOfExceedingCeiling(evidence, 5);
 
     expect(ceilingScore).toBeGreaterThan(1e6);
     expectCloseTo(
@@ -315,11 +310,11 @@ describe('computeEvidenceScore', () => {
       settings,
     );
 
-    expect(computeEvidenceOfExceedingCeiling(evidence, 'subject', 5)).toBeGreaterThan(1_000);
+    expect(computeEvidenceOfExceedingCeiling(evidence, 5)).toBeGreaterThan(1_000);
     expect(computeEvidenceScore(evidence, settings)).toBeGreaterThan(1_000);
   });
 
-  test('computes the ceiling score for both versions, and gives 1 without a `ceiling`', () => {
+  test('computes the ceiling score, and gives 1 without a `ceiling`', () => {
     const withCeiling = accumulateEvidence([buildTick(buildCounts(1_000, 60), buildCounts(9_000, 540))], {
       ...DEFAULT_SETTINGS,
       ceiling: 0.02,
@@ -329,11 +324,8 @@ describe('computeEvidenceScore', () => {
       DEFAULT_SETTINGS,
     );
 
-    expect(computeEvidenceOfExceedingCeiling(withCeiling, 'reference')).toBeGreaterThan(1e6);
-    expect([
-      computeEvidenceOfExceedingCeiling(withoutCeiling, 'subject'),
-      computeEvidenceOfExceedingCeiling(withoutCeiling, 'reference'),
-    ]).toEqual([1, 1]);
+    expect(computeEvidenceOfExceedingCeiling(withCeiling)).toBeGreaterThan(1e6);
+    expect(computeEvidenceOfExceedingCeiling(withoutCeiling)).toBe(1);
   });
 
   test('caps the evidence score at 1e12, so that it can be saved', () => {

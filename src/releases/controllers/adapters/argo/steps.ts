@@ -4,9 +4,10 @@
 import { getValueAtPointer } from '../../../../base/kube/json-patch.ts';
 import type { KubeObject } from '../../../../base/kube/objects.ts';
 import type { ControllerStep } from '../../../../base/model/controller.ts';
+import { parseDuration } from '../../../../base/util/duration.ts';
 import { asCount, asRecord, asRecordArray, isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../../base/util/units.ts';
-import { getCountAtPointer, parseGoDuration } from '../shared.ts';
+import { getCountAtPointer } from '../shared.ts';
 
 export const CANARY_STRATEGY_PATH = '/spec/strategy/canary';
 export const BLUE_GREEN_STRATEGY_PATH = '/spec/strategy/blueGreen';
@@ -27,7 +28,7 @@ export const toWeightBasisPoints = (rollout: KubeObject, weight: number): BasisP
 
 /** Returns the duration of an Argo Rollouts pause step. A number without a unit is in seconds. */
 const getPauseDurationMs = ({ pause }: UnknownRecord): Ms =>
-  parseGoDuration(String(asRecord(pause)['duration'] ?? '').replace(/^\d+$/, '$&s')) ?? 0;
+  parseDuration(String(asRecord(pause)['duration'] ?? '').replace(/^\d+$/, '$&s')) ?? 0;
 
 export const isIndefinitePauseStep = ({ pause }: UnknownRecord): boolean =>
   isRecord(pause) && pause['duration'] == null;

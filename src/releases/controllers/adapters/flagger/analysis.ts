@@ -5,6 +5,7 @@ import { getValueAtPointer } from '../../../../base/kube/json-patch.ts';
 import type { KubeObject } from '../../../../base/kube/objects.ts';
 import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { ControllerStep } from '../../../../base/model/controller.ts';
+import { parseDuration } from '../../../../base/util/duration.ts';
 import {
   asArray,
   asCount,
@@ -14,7 +15,7 @@ import {
   type UnknownRecord,
 } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../../base/util/units.ts';
-import { getCountAtPointer, getStringAtPointer, isTrueAtPointer, parseGoDuration } from '../shared.ts';
+import { getCountAtPointer, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
 
 export const getAnalysisSpec = (canary: KubeObject): UnknownRecord =>
   asRecord(getValueAtPointer(canary, '/spec/analysis') ?? getValueAtPointer(canary, '/spec/canaryAnalysis'));
@@ -23,7 +24,7 @@ export const isAnalysisSkipped = (canary: KubeObject): boolean =>
   isTrueAtPointer(canary, '/spec/skipAnalysis') || Object.keys(getAnalysisSpec(canary)).length === 0;
 
 export const getAnalysisIntervalMs = (canary: KubeObject): Ms =>
-  Math.max(10_000, parseGoDuration(asString(getAnalysisSpec(canary)['interval']) ?? '') ?? 60_000);
+  Math.max(10_000, parseDuration(asString(getAnalysisSpec(canary)['interval']) ?? '') ?? 60_000);
 
 export const getFailedChecksThreshold = (canary: KubeObject): number =>
   asCount(getAnalysisSpec(canary)['threshold']) || 1;
