@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bundleCli } from './bundle-cli.ts';
-import { renderBundleLicences } from './licences.ts';
+import { writeSbomAndLicences } from './bundled-packages.ts';
 
 const root = join(import.meta.dirname, '..');
 const stampFile = join(root, 'lib/.built');
@@ -19,7 +19,7 @@ const computeSourceHash = (): string => {
     ...sources,
     'scripts/build.ts',
     'scripts/bundle-cli.ts',
-    'scripts/licences.ts',
+    'scripts/bundled-packages.ts',
     'package-lock.json',
     'tsconfig.json',
     'tsconfig.build.json',
@@ -50,9 +50,26 @@ const copyKubeClientWithoutApi = (): void => {
   writeFileSync(join(copy, 'dist/gen/index.js'), indexLines.join('\n'));
 };
 
-/** ncc minifies only the entry file, and not chunks that are loaded later, so each part is a separate bundle. */
-const bundleWithNcc = (entry: string, out: string): void =>
-  runNodeTool('@vercel/ncc/dist/ncc/cli.js', 'build', entry, '--minify', '--out', out);
+/** A module in webpack's statistics: https://webpack.js.org/api/stats/#module-objects */
+interface WebpackModule {
+  readonly nameForCondition?: string | null;
+  /** The modules that were concatenated into this one. */
+  readonly modules?: readonly WebpackModule[];
+}
+
+/**
+ * Returns the files that went into the bundle. ncc minifies only the entry file, and not chunks that are loaded later,
+ * so each part is a separate bundle.
+ */
+const bundleWithNcc = (entry: string, out: string): readonly string[] => {
+  const statsFile = join(root, 'lib/stats.json');
+  runNodeTool('@vercel/ncc/dist/ncc/cli.js', 'build', entry, '--minify', '--out', out, '--stats-out', statsFile);
+  const listFiles = ({ nameForCondition, modules = [] }: WebpackModule): readonly string[] =>
+    [nameForCondition ?? [], modules.flatMap(listFiles)].flat();
+  const { chunks } = JSON.parse(readFileSync(statsFile, 'utf8'));
+  rmSync(statsFile);
+  return chunks.flatMap(listFiles);
+};
 
 /** Builds the action's bundle unless it is up to date, and returns its folder. */
 export const buildActionBundle = (): string => {
@@ -62,11 +79,11 @@ export const buildActionBundle = (): string => {
   rmSync(join(root, 'lib'), { recursive: true, force: true });
   runNodeTool('typescript/bin/tsc', '-p', 'tsconfig.build.json');
   copyKubeClientWithoutApi();
-  bundleWithNcc('lib/front-ends/action.js', 'lib/bundle');
+  const startupFiles = bundleWithNcc('lib/front-ends/action.js', 'lib/bundle');
   // action.ts imports the program from this path.
-  bundleWithNcc('lib/front-ends/action/program.js', 'lib/bundle/action');
+  const programFiles = bundleWithNcc('lib/front-ends/action/program.js', 'lib/bundle/action');
   renameSync(join(bundleFolder, 'action/index.js'), join(bundleFolder, 'action/program.js'));
-  writeFileSync(join(bundleFolder, 'licenses.txt'), renderBundleLicences('src/front-ends/action.ts'));
+  writeSbomAndLicences(bundleFolder, 'action', [...startupFiles, ...programFiles]);
   writeFileSync(join(bundleFolder, 'post.js'), "import './index.js';\n");
   writeFileSync(stampFile, hash);
   return bundleFolder;
@@ -77,10 +94,9 @@ export const buildActionBundle = (): string => {
  */
 export const buildActionAndCliBundles = async (): Promise<string> => {
   const bundleFolder = buildActionBundle();
-  const licences = join(bundleFolder, 'cli/licenses.txt');
-  if (existsSync(licences)) return bundleFolder;
-  await bundleCli(join(root, 'lib/front-ends/cli.js'), join(bundleFolder, 'cli'));
-  writeFileSync(licences, renderBundleLicences('src/front-ends/cli.ts'));
+  const cliFolder = join(bundleFolder, 'cli');
+  if (existsSync(join(cliFolder, 'licenses.txt'))) return bundleFolder;
+  writeSbomAndLicences(cliFolder, 'cli', await bundleCli(join(root, 'lib/front-ends/cli.js'), cliFolder));
   return bundleFolder;
 };
 

@@ -29,7 +29,8 @@ for (const name of ${JSON.stringify(exportNames.toSorted())})
   Object.defineProperty(exports, name, { enumerable: true, get: () => (library ??= ${loadExpression})[name] });
 `;
 
-export const bundleCli = async (entry: string, folder: string): Promise<void> => {
+/** Returns the files that went into the bundle. */
+export const bundleCli = async (entry: string, folder: string): Promise<readonly string[]> => {
   const libraryEntries = new Map<string, string>();
   const lazyLibraries: Plugin = {
     name: 'lazy-libraries',
@@ -44,7 +45,7 @@ export const bundleCli = async (entry: string, folder: string): Promise<void> =>
     },
   };
   const output: OutputOptions = { format: 'cjs', strict: true, minify: true, chunkFileNames: '[name].js' };
-  await build({
+  const program = await build({
     input: { index: entry },
     platform: 'node',
     plugins: [lazyLibraries],
@@ -52,7 +53,11 @@ export const bundleCli = async (entry: string, folder: string): Promise<void> =>
     output: { ...output, dir: folder },
   });
   const input = Object.fromEntries([...libraryEntries].sort());
-  await build({ input, platform: 'node', output: { ...output, exports: 'named', dir: join(folder, 'libraries') } });
+  const libraries = await build({
+    input,
+    platform: 'node',
+    output: { ...output, exports: 'named', dir: join(folder, 'libraries') },
+  });
 
   writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n');
   const requireFromBundle = createRequire(join(folder, 'index.js'));
@@ -65,4 +70,5 @@ export const bundleCli = async (entry: string, folder: string): Promise<void> =>
     const exportNames = Object.keys(isCommonJs ? library.default : library);
     writeFileSync(join(folder, `lazy-${name}.js`), renderLazyModule(loadExpression, exportNames));
   }
+  return [...program.output, ...libraries.output].flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
 };

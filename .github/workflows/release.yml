@@ -137,7 +137,7 @@ jobs:
           echo "$IMAGE" > "$RUNNER_TEMP/image.txt"
           awk -v heading="## ${TAG#v} " 'index($0, heading) == 1 { on = 1; next } /^## / { on = 0 } on' CHANGELOG.md > "$RUNNER_TEMP/notes.md"
           tarball=$(npm pack --silent --ignore-scripts)
-          gh release create "$TAG" "$tarball" "$RUNNER_TEMP/image.txt" --verify-tag --title "$TAG" --notes-file "$RUNNER_TEMP/notes.md"
+          gh release create "$TAG" "$tarball" "$RUNNER_TEMP/image.txt" dist/action.cdx.json dist/cli/cli.cdx.json --verify-tag --title "$TAG" --notes-file "$RUNNER_TEMP/notes.md"
       - name: move the major tag
         env:
           GH_TOKEN: ${{ github.token }}

@@ -1,5 +1,7 @@
-// Writes description.json, the part of @octokit/openapi that the mock GitHub implements. Run `node
-// test/sandbox/github/describe.ts`.
+// Writes description.json, the part of @octokit/openapi that the mock GitHub implements. That package has 385 MB, so it
+// is installed only for this:
+//
+//    npm install --no-save @octokit/openapi@23.0.2 && npx node test/sandbox/github/describe.ts
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -38,7 +40,7 @@ const listReferences = (value: Json): string[] => {
 };
 
 /** Extracts the operations that the mock implements, and everything that they reference. */
-export const extractUsedOperations = (): unknown => {
+const extractUsedOperations = (): unknown => {
   const document = readFullDescription();
   const tree: Tree = new Map();
   const pendingPaths: Path[] = GITHUB_API_ROUTES.map(([method, template]) => ['paths', template, method.toLowerCase()]);
@@ -62,7 +64,5 @@ const rewriteNullableSchema = (_key: string, value: Json): unknown => {
     : value;
 };
 
-export const renderDescriptionFile = (): string =>
-  `${JSON.stringify(extractUsedOperations(), rewriteNullableSchema)}\n`;
-
-if (import.meta.main) writeFileSync(join(import.meta.dirname, 'description.json'), renderDescriptionFile());
+const description = JSON.stringify(extractUsedOperations(), rewriteNullableSchema);
+writeFileSync(join(import.meta.dirname, 'description.json'), `${description}\n`);

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { renderDescriptionFile } from '../../sandbox/github/describe.ts';
 import { buildCommentEvent } from '../../sandbox/github/events.ts';
 import type { MockGitHub } from '../../sandbox/github/index.ts';
 import { startMockGitHub } from '../../sandbox/github/index.ts';
+import { GITHUB_API_ROUTES } from '../../sandbox/github/routes.ts';
 
 const fixture = {} as { github: MockGitHub };
 const SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
@@ -29,10 +29,11 @@ const callGitHub = async (
 const REPOSITORY_PATH = '/repos/acme/checkout';
 const COMMENTS_PATH = `${REPOSITORY_PATH}/issues/7/comments`;
 
-test("the GitHub mock's description.json matches the output of `node test/sandbox/github/describe.ts`", () => {
+test("the GitHub mock's description.json has every operation that it serves", () => {
   const file = new URL('../../sandbox/github/description.json', import.meta.url);
+  const { paths } = JSON.parse(readFileSync(file, 'utf8'));
 
-  expect(readFileSync(file, 'utf8') === renderDescriptionFile()).toBe(true);
+  expect(GITHUB_API_ROUTES.filter(([method, path]) => !paths[path]?.[method.toLowerCase()])).toEqual([]);
 });
 
 describe('the GitHub mock', () => {

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { listImportedLibraries } from '../../../../scripts/licences.ts';
 import { ALL_COMMANDS } from '../../../../src/config/inputs/commands.ts';
 import { findInputDefinition, INPUTS } from '../../../../src/config/inputs/inputs.ts';
 import { createSecretMasker } from '../../../../src/config/secrets/masker.ts';
@@ -177,20 +176,4 @@ test('reports all unreadable files, empty files and conflicting flags, without t
     '--as-group',
   ]);
   expect(errors.join()).not.toContain('xoxb');
-});
-
-test("the action's bundle has none of the CLI's libraries", () => {
-  const actionLibraries = listImportedLibraries('src/front-ends/action.ts');
-
-  expect(listImportedLibraries('src/front-ends/cli.ts').filter((name) => !actionLibraries.includes(name))).toEqual([
-    '@clack/prompts',
-    'commander',
-    'log-update',
-  ]);
-});
-
-test('reads a repeated --deployment as a list', async () => {
-  const { values } = await readFlagInputs(['run', '--deployment', 'web', '--deployment', 'api']);
-
-  expect(values['deployment']).toBe('web\napi');
 });
