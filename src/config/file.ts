@@ -213,7 +213,7 @@ const findInvalidKeyProblem = (entry: YamlMapEntry): string | null => {
     return `Unknown key ${quoteUserValue(entry.key)}${findInputAliasAdvice(entry.key) ?? suggestClosestName(entry.key, listKeysToSuggest(entry.key))}`;
   }
   if (!definition.inConfigFile) {
-    const advice = definition.secret ? '. Pass credentials as inputs, from secrets' : '. Set it in the workflow';
+    const advice = definition.secret ? '. Pass credentials as inputs, from secrets' : '. Set it as an input or flag';
     return `\`${entry.key}\` is not allowed in the config file${advice}`;
   }
   return null;

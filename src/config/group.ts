@@ -65,7 +65,7 @@ const checkReleaseWideKeys = (readers: readonly ConfigReader[], report: ReportIs
     const values = new Set(trees.map((tree) => JSON.stringify(toComparableValue(tree))));
     const place = trees.findLast((tree) => tree !== undefined)?.place;
     if (values.size === 1 || place === undefined) continue;
-    const message = `\`${key}\` differs between the Deployments of this step, but applies to the whole release. Set it at the top level, or release them in separate steps`;
+    const message = `\`${key}\` differs between the named Deployments, but applies to the whole release. Set it at the top level, or release them separately`;
     report('conflicting-inputs', place, message);
   }
 };
@@ -78,8 +78,7 @@ const checkHiddenOverrides = (text: RawConfigText, report: ReportFinding): void 
     if (isKeyOverridden(key, listSetInputNames(text)))
       report('service-override-hidden', {
         where: key,
-        message: `\`services.${service.name}.${key}\` has no effect, because an input of the step overrides it`,
-        advice: 'Move that input to the top level of the config file',
+        message: `\`services.${service.name}.${key}\` has no effect, because an input or flag overrides it. Move that value to the top level of the config file`,
       });
 };
 

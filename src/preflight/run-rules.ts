@@ -74,7 +74,7 @@ const reportUnreadableKinds = (
     ({ ref, response }) => response.kind === 'forbidden' && !ref.kind.endsWith('NetworkPolicy'),
   );
   const advice = unreadableLists.some(({ response }) => response.kind === 'forbidden')
-    ? 'To run these checks, grant `list` on those kinds. `command: plan` prints the full Role.'
+    ? 'To run these checks, grant `list` on those kinds. The `plan` command prints the full Role.'
     : 'To run these checks, try again when the API server answers.';
   const message = `Skipped pre-flight checks for kinds that cannot be listed (${reasons}): ${kinds}.`;
   report('rbac-unreadable', { where: 'cluster', message, advice, ...(isNote ? { severity: 'note' } : {}) });

@@ -44,10 +44,21 @@ export const describeCanaryCleanup = ({ existingCanary }: Target, jobs: 'one' | 
   return `${verb}${jobs === 'one' ? 's' : ''} ${object}`;
 };
 
-/** Describes how to send a command: with a job, or also with a comment if the rollout has a pull request. */
-export const describeWaysToSendCommand = ({ plan }: Rollout, command: CommandName): InlineText => {
+/** The name by which the user calls the CLI that prints a report. Unset if the report is for GitHub. */
+export type CliName = string | undefined;
+
+/** Says how the reader runs a command: in a terminal, or in a job of a workflow. */
+export const describeCommand = (cliName: CliName, command: string, target?: Target): InlineText => {
+  if (cliName !== undefined)
+    return inlineCode(`${cliName} ${command}${target ? ` ${target.deployment} -n ${target.namespace}` : ''}`);
   const job = inlineText`a job with ${inlineCode(`command: ${command}`)}`;
-  return plan.run.pullRequest === null ? job : inlineText`${job}, or the comment ${inlineCode(`/canary ${command}`)}`;
+  return target ? inlineText`${job} and ${inlineCode(`deployment: ${target.deployment}`)}` : job;
+};
+
+/** Says how to send a command. A rollout that has a pull request also takes it from a comment. */
+export const describeWaysToSendCommand = ({ plan }: Rollout, command: CommandName, cliName?: CliName): InlineText => {
+  const way = describeCommand(cliName, command, cliName === undefined ? undefined : plan.target);
+  return plan.run.pullRequest === null ? way : inlineText`${way}, or the comment ${inlineCode(`/canary ${command}`)}`;
 };
 
 /**
@@ -67,7 +78,7 @@ export const wouldAcceptCommand = (rollout: Rollout, name: CommandName): boolean
  * Renders the footer that explains how to abort, pause or promote a running rollout. Returns null if those commands are
  * not possible any more.
  */
-export const renderControlCommandsHint = (rollout: Rollout): string | null => {
+export const renderControlCommandsHint = (rollout: Rollout, cliName: CliName): string | null => {
   const isOpen = rollout.phase === 'preparing' || rollout.phase === 'progressing' || rollout.phase === 'promoting';
   if (!isOpen || rollout.promotion.committedAt !== null) return null;
   const { target } = rollout.plan;
@@ -75,7 +86,7 @@ export const renderControlCommandsHint = (rollout: Rollout): string | null => {
   const otherCommands = isWaiting ? (['resume', 'promote'] as const) : (['pause', 'promote'] as const);
   const kubectl = buildKubectlAnnotateCommand(target, 'abort');
   const parts = [
-    inlineText`To abort: ${describeWaysToSendCommand(rollout, 'abort')}`,
+    inlineText`To abort: ${describeWaysToSendCommand(rollout, 'abort', cliName)}`,
     ...otherCommands.map((command) => inlineText`${COMMAND_PURPOSES[command]}: ${inlineCode(command)}`),
   ];
   if (kubectl !== null) parts.push(inlineText`to abort with kubectl: ${inlineCode(kubectl)}`);
@@ -88,19 +99,20 @@ const COMMAND_PURPOSES = { pause: 'to pause', resume: 'to continue', promote: 't
  * Lists the next steps for a paused rollout that no job is running, including the kubectl commands that work without
  * GitHub.
  */
-export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[] => {
+export const renderPausedRolloutNextSteps = (rollout: Rollout, cliName: CliName): readonly string[] => {
   if (rollout.phase !== 'left') return [];
   const { target, metrics } = rollout.plan;
   const providerInput = metrics.some(({ provider }) => provider !== undefined) ? 'store' : 'prometheus';
   const settings = metrics.length === 0 ? inlineText`cluster` : inlineText`cluster and ${inlineCode(providerInput)}`;
   // Without its quotes, the namespace would equal a line of the kubeconfig, and the runner masks each line of a secret.
-  const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: "${target.namespace}"`)}, and the ${settings} settings of the release`;
+  const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: "${target.namespace}"`)}`;
   const choices =
     rollout.promotion.committedAt === null
       ? PAUSED_COMMANDS
       : AWAITING_DEPLOY_COMMANDS.filter(([command]) => command !== 'promote' || rollout.plan.stableOwner === undefined);
   const lines = choices.map(
-    ([command, purpose]) => `- ${toMarkdown(inlineText`${purpose}: ${describeWaysToSendCommand(rollout, command)}`)}`,
+    ([command, purpose]) =>
+      `- ${toMarkdown(inlineText`${purpose}: ${describeWaysToSendCommand(rollout, command, cliName)}`)}`,
   );
   // A command that is sent with kubectl has no sender's name. The kubectl line is therefore omitted for a command that
   // only named approvers may send.
@@ -108,11 +120,11 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
     .map(([command]) => (wouldAcceptCommand(rollout, command) ? buildKubectlAnnotateCommand(target, command) : null))
     .filter((line) => line !== null);
   const via = target.wholeRelease?.via;
+  const files = cliName === undefined ? `\`${via}\` input and files` : `files, and its \`--tag\` or \`--${via}\``;
   const filesNote =
-    via === 'helm' || via === 'apply'
-      ? `. To continue or promote, it also needs the release's \`${via}\` input and files`
-      : '';
-  const nextSteps = `**What to do next** (the job needs ${toMarkdown(inputs)}${filesNote}):\n${lines.join('\n')}`;
+    via === 'helm' || via === 'apply' ? `. To continue or promote, it also needs the release's ${files}` : '';
+  const needs = cliName === undefined ? inlineText`the job needs ${inputs}, and` : inlineText`the command needs`;
+  const nextSteps = `**What to do next** (${toMarkdown(inlineText`${needs} the ${settings} settings of the release`)}${filesNote}):\n${lines.join('\n')}`;
   if (commands.length === 0) return [nextSteps];
   return [
     nextSteps,

@@ -108,7 +108,7 @@ const buildReportSections = (subject: ReportSubject, options: ReportOptions): re
   const diagnostics = 'diagnostics' in subject ? subject.diagnostics : undefined;
   if (rollout?.plan.controller !== undefined)
     return [
-      ...buildExternalControllerReportSections(rollout, rollout.plan.controller, options.now),
+      ...buildExternalControllerReportSections(rollout, rollout.plan.controller, options.now, options.cliName),
       buildReportSection(null, [rollout.phase === 'rolled-back' ? ROLLBACK_DOCS_HINT : null]),
       ...buildPodDiagnosticsSections(rollout, diagnostics, options.showsPodLogs),
       buildWarningsSection(rollout.record.warnings),

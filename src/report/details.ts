@@ -23,7 +23,7 @@ import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toM
 import { formatClockTime, formatUtcTimeToMinute } from './numbers.ts';
 import { describeDirectScraping } from './pod-diagnostics.ts';
 import { isPromqlMetric, renderQueryCodeBlocks } from './queries.ts';
-import { renderAdviceSnippet } from './rejected.ts';
+import { renderSnippet } from './rejected.ts';
 import { listRouteDisplayNames, VERIFICATION_LEVEL_TEXTS } from './subject.ts';
 
 const MAX_PODS_SHOWN = 10;
@@ -59,7 +59,7 @@ export const buildWarningsSection = (warnings: readonly string[]): ReportSection
   for (const warning of warnings.slice(0, MAX_WARNINGS_SHOWN)) {
     const [text = '', ...snippet] = warning.trim().split('\n');
     blocks.push(`⚠️ ${toMarkdown(inlineMessage(text))}`);
-    if (snippet.length > 0) blocks.push(renderAdviceSnippet(snippet.join('\n')));
+    if (snippet.length > 0) blocks.push(renderSnippet(snippet.join('\n')));
   }
   if (warnings.length > MAX_WARNINGS_SHOWN) blocks.push(`and ${warnings.length - MAX_WARNINGS_SHOWN} more warnings`);
   return buildReportSection(null, blocks);

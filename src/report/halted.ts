@@ -19,7 +19,9 @@ import {
 import {
   buildKubectlAnnotateCommand,
   buildKubectlCommand,
+  type CliName,
   describeCanaryCleanup,
+  describeCommand,
   isShellSafeResourceName,
   wouldAcceptCommand,
 } from './commands.ts';
@@ -107,21 +109,21 @@ const CHANGED_STABLE_ADVICE = inlineText`The canary is gone, and no rollout is o
  * Renders the advice for a halted rollout: its state, the user's options and the commands. The read-only commands come
  * first.
  */
-export const renderHaltedRolloutAdvice = (rollout: Rollout): readonly string[] => {
+export const renderHaltedRolloutAdvice = (rollout: Rollout, cliName: CliName): readonly string[] => {
   if (rollout.phase !== 'halted') return [];
   if (wasStableChangedAfterPromotion(rollout)) return [`**What to do.** ${toMarkdown(CHANGED_STABLE_ADVICE)}`];
   if (hasHaltedAfterCleanup(rollout)) return [INCOMPLETE_RELEASE_ADVICE];
   if (rollout.reason?.code === 'lock-lost') {
     return [
-      `**What to do.** ${toMarkdown(inlineText`Nothing. This run has stopped, and the run that holds the lock continues the rollout. ${inlineCode('command: status')} shows its progress.`)}`,
+      `**What to do.** ${toMarkdown(inlineText`Nothing. This run has stopped, and the run that holds the lock continues the rollout. The ${inlineCode('status')} command shows its progress.`)}`,
     ];
   }
   if (rollout.plan.target.revisions !== undefined)
-    return renderHaltedRevisionAdvice(rollout, rollout.plan.target.revisions);
+    return renderHaltedRevisionAdvice(rollout, rollout.plan.target.revisions, cliName);
   const advice =
     rollout.promotion.committedAt === null
-      ? listAdviceBeforeStableUpdate(rollout)
-      : listAdviceAfterStableUpdate(rollout);
+      ? listAdviceBeforeStableUpdate(rollout, cliName)
+      : listAdviceAfterStableUpdate(rollout, cliName);
   const lines = [describePinnedAutoscaler(rollout), ...advice]
     .flatMap((line) => (line === null ? [] : [`- ${toMarkdown(line)}`]))
     .join('\n');
@@ -137,7 +139,7 @@ export const describeHaltedState = (rollout: Rollout): InlineText | null => {
   const { revisions } = rollout.plan.target;
   return revisions === undefined
     ? describeWhichDeploymentServes(rollout)
-    : (describeHaltedRevisionState(rollout, revisions)[0] ?? null);
+    : (describeHaltedRevisionState(rollout, revisions, undefined)[0] ?? null);
 };
 
 const describeWhichDeploymentServes = (rollout: Rollout): InlineText => {
@@ -159,47 +161,50 @@ const isStableServingDuringUpdate = (rollout: Rollout): boolean => {
   return isStableUpdatedUnderTraffic(rollout.plan) && weight !== null && weight < ALL_TRAFFIC;
 };
 
-const listAdviceBeforeStableUpdate = (rollout: Rollout): readonly InlineText[] => [
+const describeCommandOrSweep = (rollout: Rollout, command: CommandName, cliName: CliName): InlineText =>
+  wouldAcceptCommand(rollout, command)
+    ? describeCommand(cliName, command, rollout.plan.target)
+    : describeCommand(cliName, 'sweep');
+
+const listAdviceBeforeStableUpdate = (rollout: Rollout, cliName: CliName): readonly InlineText[] => [
   inlineText`Check that the route sends 100% to stable. If users are affected, you can safely set the weight by hand.`,
-  wouldAcceptCommand(rollout, 'abort')
-    ? inlineText`After fixing the cause, run a job with ${inlineCode('command: abort')} and ${inlineCode(`deployment: ${rollout.plan.target.deployment}`)}, or rerun the workflow. Both return the remaining traffic to stable and ${describeCanaryCleanup(rollout.plan.target, 'several')}.`
-    : inlineText`After fixing the cause, run a job with ${inlineCode('command: sweep')}, or rerun the workflow. Both return the remaining traffic to stable and ${describeCanaryCleanup(rollout.plan.target, 'several')}.`,
+  inlineText`After fixing the cause, run ${describeCommandOrSweep(rollout, 'abort', cliName)}, or release again. Both return the remaining traffic to stable and ${describeCanaryCleanup(rollout.plan.target, 'several')}.`,
 ];
 
 /**
  * Lists how to finish or undo a rollout that halted after automatic rollback stopped being available. The advice
  * depends on the cause.
  */
-const listAdviceAfterStableUpdate = (rollout: Rollout): readonly (InlineText | null)[] => {
+const listAdviceAfterStableUpdate = (rollout: Rollout, cliName: CliName): readonly (InlineText | null)[] => {
   const canUpdateStable = rollout.plan.stableOwner === undefined;
   const { oldVersion, newVersion } = formatOldAndNewVersion(rollout.plan);
-  const promote = inlineText`a job with ${inlineCode('command: promote')} and ${inlineCode(`deployment: ${rollout.plan.target.deployment}`)} (with the cluster and metrics inputs of the release)`;
+  const promote = inlineText`${describeCommand(cliName, 'promote', rollout.plan.target)} (with the cluster and metrics inputs of the release)`;
   const finish = inlineText`checks that stable runs the analysed version, shifts traffic back to it in analysed steps and ${describeCanaryCleanup(rollout.plan.target, 'one')}`;
   if (rollout.promotion.isUndoing)
     return [
-      inlineText`Undo: make stable ready with the old version or a fix, then run a job with ${inlineCode('command: abort')} again.`,
+      inlineText`Undo: make stable ready with the old version or a fix, then run ${describeCommand(cliName, 'abort')} again.`,
     ];
   switch (rollout.reason?.code) {
     case 'stable-not-updated':
       return [
-        inlineText`Finish with your own deploy step: update stable to the analysed image (${newVersion}), then run ${inlineCode('command: resume')}.`,
+        inlineText`Finish with your own deploy step: update stable to the analysed image (${newVersion}), then run ${describeCommand(cliName, 'resume')}.`,
         canUpdateStable
           ? inlineText`Or finish without it: run ${promote}. It updates stable itself, then ${finish}.`
           : null,
-        describeHowToUndoHaltedRollout(rollout, oldVersion),
+        describeHowToUndoHaltedRollout(rollout, oldVersion, cliName),
       ];
     case 'image-moved':
       return [
         inlineText`Stable pulled a different image under the same tag as the analysed one, so it ${isStableServingDuringUpdate(rollout) ? 'should get' : 'gets'} no traffic.${describeAnalysedImageIds(rollout)}`,
         inlineText`Finish: point the tag at the analysed image again, restart stable's pods${isStableServingDuringUpdate(rollout) ? '' : ' (they have no traffic)'}, then run ${promote}.`,
-        inlineText`If the tag was not pushed again, this may be one image with two digests, which only the nodes' image lists show. Allow the job to list ${inlineCode('nodes')} (docs/guides/capacity.md), then run ${inlineCode('command: promote')}.`,
-        describeHowToUndoHaltedRollout(rollout, oldVersion),
+        inlineText`If the tag was not pushed again, this may be one image with two digests, which only the nodes' image lists show. Grant ${inlineCode('list')} on ${inlineCode('nodes')} (docs/guides/capacity.md), then run ${describeCommand(cliName, 'promote')}.`,
+        describeHowToUndoHaltedRollout(rollout, oldVersion, cliName),
         inlineText`To prevent this, release by digest or with immutable tags.`,
       ];
     default:
       return [
         inlineText`Finish: fix the cause named in the headline, then run ${promote}. It ${canUpdateStable ? inlineText`updates stable to ${newVersion} if necessary, ` : ''}${finish}.`,
-        describeHowToUndoHaltedRollout(rollout, oldVersion),
+        describeHowToUndoHaltedRollout(rollout, oldVersion, cliName),
       ];
   }
 };
@@ -209,10 +214,10 @@ const describeAnalysedImageIds = ({ observation }: Rollout): InlineText => {
   return ids.length === 0 ? inlineText`` : inlineText` The analysed image is ${joinInline(ids.map(inlineCode), ', ')}.`;
 };
 
-const describeHowToUndoHaltedRollout = (rollout: Rollout, from: InlineText): InlineText => {
-  const abort = inlineText`a job with ${inlineCode('command: abort')}`;
+const describeHowToUndoHaltedRollout = (rollout: Rollout, from: InlineText, cliName: CliName): InlineText => {
+  const abort = describeCommand(cliName, 'abort');
   if (!wouldAcceptCommand(rollout, 'abort'))
-    return inlineText`Undo: finish first, then run a job with ${inlineCode('command: rollback')}.`;
+    return inlineText`Undo: finish first, then run ${describeCommand(cliName, 'rollback')}.`;
   const fixNote = inlineText`Releasing a fixed version also does this first.`;
   if (hasStableOldVersion(rollout))
     return inlineText`Undo: stable was not changed, so ${abort} returns all traffic to it (${from}), once it is ready. ${fixNote}`;
@@ -418,20 +423,20 @@ export const renderLastObservedState = (rollout: Rollout): string | null => {
  * Describes which revision serves traffic after a halt, and how to recover. This is for a workload whose canary becomes
  * the next stable, such as a Knative Service.
  */
-const describeHaltedRevisionState = (rollout: Rollout, { stable, title }: RevisionStrategy): readonly InlineText[] => {
+const describeHaltedRevisionState = (
+  rollout: Rollout,
+  { stable, title }: RevisionStrategy,
+  cliName: CliName,
+): readonly InlineText[] => {
   const { target } = rollout.plan;
-  const describeJob = (command: CommandName): InlineText =>
-    wouldAcceptCommand(rollout, command)
-      ? inlineText`a job with ${inlineCode(`command: ${command}`)} and ${inlineCode(`deployment: ${target.deployment}`)}`
-      : inlineText`a job with ${inlineCode('command: sweep')}`;
   if (rollout.promotion.committedAt === null)
     return [
       inlineText`${inlineCode(stable)} is safe to use, and traffic is pinned to it by name. The ${title} may still have the new version, so do not route traffic to the latest revision.`,
-      inlineText`After fixing the cause, run ${describeJob('abort')}, or rerun the workflow. Both deploy the old version again, and restore the original traffic block once it is ready.`,
+      inlineText`After fixing the cause, run ${describeCommandOrSweep(rollout, 'abort', cliName)}, or release again. Both deploy the old version again, and restore the original traffic block once it is ready.`,
     ];
   return [
     inlineText`${inlineCode(target.canaryDeployment)} serves all traffic, pinned by name. Only the original traffic block still has to be restored.`,
-    inlineText`After fixing the cause, run ${describeJob('promote')}, or rerun the workflow.`,
+    inlineText`After fixing the cause, run ${describeCommandOrSweep(rollout, 'promote', cliName)}, or release again.`,
   ];
 };
 
@@ -439,9 +444,13 @@ const describeHaltedRevisionState = (rollout: Rollout, { stable, title }: Revisi
  * Renders the advice for a halted rollout of a workload with its own revisions, such as a Knative Service. There is no
  * canary Deployment to clean up.
  */
-const renderHaltedRevisionAdvice = (rollout: Rollout, strategy: RevisionStrategy): readonly string[] => {
+const renderHaltedRevisionAdvice = (
+  rollout: Rollout,
+  strategy: RevisionStrategy,
+  cliName: CliName,
+): readonly string[] => {
   const { target } = rollout.plan;
-  const [first, ...rest] = describeHaltedRevisionState(rollout, strategy).map(toMarkdown);
+  const [first, ...rest] = describeHaltedRevisionState(rollout, strategy, cliName).map(toMarkdown);
   const inspectLines = target.routes.map(({ plural, apiVersion, name }) =>
     isShellSafeResourceName(name)
       ? buildKubectlCommand(target, 'get', `${plural}.${apiVersion.split('/')[0]}`, name)

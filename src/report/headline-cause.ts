@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../base/findings/sentence.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { getMetricEntryName, isOnlyPresetMetricOfKind } from '../base/model/metric-label.ts';
 import { isRouterWatch } from '../base/model/metric-spec.ts';
@@ -13,7 +14,7 @@ import { findMetric } from './subject.ts';
 
 /** Formats a reason as a clause of the headline, without its final full stop. */
 export const formatReasonClause = (reason: Reason, now: Ms): InlineText =>
-  linkWorkflowRuns(reason.text.replace(/\.$/, ''), now);
+  linkWorkflowRuns(withoutFullStop(reason.text), now);
 
 /**
  * Formats the rollout's reason for the end of the headline. A failed metric is only named, because its numbers are

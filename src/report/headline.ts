@@ -126,7 +126,7 @@ const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const [from, { newVersion }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
   const lostAccess = findLostAccess(rollout.record);
   if (lostAccess !== null && rollout.record.finishedAt === null)
-    return inlineText`⛔ ${deployment}: this run lost access to the cluster at ${formatWeight(rollout.traffic.verified?.canary ?? 0)} on ${newVersion}, and cannot roll back. Run ${inlineCode('command: abort')} in a new job. Cause: ${inlineMessage(lostAccess.reason)}`;
+    return inlineText`⛔ ${deployment}: this run lost access to the cluster at ${formatWeight(rollout.traffic.verified?.canary ?? 0)} on ${newVersion}, and cannot roll back. Run the ${inlineCode('abort')} command with a new login. Cause: ${inlineMessage(lostAccess.reason)}`;
   if (hasStageFlag(rollout.stage, 'awaitsReplacedPods') && rollout.record.finishedAt === null)
     return inlineText`🟠 ${deployment}: waiting for new pods of ${newVersion}: ${toHeadlineClause(rollout.analysis.disruptions?.at(-1)?.reason ?? '', now)}`;
   if (hasStageFlag(rollout.stage, 'isControl') && rollout.record.finishedAt === null)

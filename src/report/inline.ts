@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../base/findings/sentence.ts';
 import { isLongMessage, shortenMessage } from '../base/util/shorten.ts';
 import type { Ms } from '../base/util/units.ts';
 import { escapeMarkdownText, toMarkdownInlineCode, toSafeLinkUrl, toSafeSingleLine } from './escape.ts';
@@ -84,7 +85,7 @@ export const MAX_MESSAGE_LENGTH = 1_200;
 
 /** Converts a message to a clause of a headline. If it is shortened, `findShortenedMessage` returns the whole. */
 export const toHeadlineClause = (text: string, now: Ms, images: readonly string[] = []): InlineText => {
-  const message = text.replace(/\.$/, '');
+  const message = withoutFullStop(text);
   const { parts } = linkWorkflowRuns(message, now);
   const whole = createInlineText(
     parts.map((part) => (part.kind === 'text' ? { ...part, limit: MAX_MESSAGE_LENGTH } : part)),

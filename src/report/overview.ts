@@ -1,6 +1,7 @@
 // Builds the report of the `status` and `sweep` commands.
 
 import { withRuleId } from '../base/findings/finding.ts';
+import { withoutFullStop } from '../base/findings/sentence.ts';
 import { listMembers } from '../base/model/group.ts';
 import type { RolloutEntry, RunOutcome } from '../base/model/outcome.ts';
 import type { Rollout, Wait } from '../base/model/rollout.ts';
@@ -147,7 +148,7 @@ export const buildControlCommandHeadline = (
     rollouts.length === 1 && first !== undefined
       ? inlineText`${formatRolloutEntryName(first, cluster)}: `
       : inlineText``;
-  return inlineText`⚪ ${name}${linkWorkflowRuns(reason.text.replace(/\.$/, ''), now)}`;
+  return inlineText`⚪ ${name}${linkWorkflowRuns(withoutFullStop(reason.text), now)}`;
 };
 
 /**
@@ -337,7 +338,7 @@ const formatDeadlineSuffix = (rollout: Rollout, now: Ms): string => {
 };
 
 const formatReasonSuffix = ({ reason }: Rollout): InlineText =>
-  reason === null ? inlineText`` : inlineText`: ${inlineMessage(reason.text.replace(/\.$/, ''))}`;
+  reason === null ? inlineText`` : inlineText`: ${inlineMessage(withoutFullStop(reason.text))}`;
 
 const formatWeightCell = (rollout: Rollout | null): InlineText => {
   if (rollout === null) return EMPTY_INLINE_TEXT;
@@ -387,5 +388,5 @@ export const buildUnchangedHeadline = (
   const name = formatSubjectName(subject.deployment, cluster);
   return findings.length === 0
     ? inlineText`🟢 ${name}: nothing to do: ${reasonText}`
-    : inlineText`⚠️ ${name}: nothing to do: ${reasonText}; ${findings.map(({ message, rule, advice }) => `${withRuleId(message, rule)}: ${(advice ?? '').replace(/\.$/, '')}`).join('; ')}`;
+    : inlineText`⚠️ ${name}: nothing to do: ${reasonText}; ${findings.map(({ message, rule, advice }) => `${withRuleId(message, rule)}: ${withoutFullStop(advice ?? '')}`).join('; ')}`;
 };

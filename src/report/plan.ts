@@ -349,14 +349,14 @@ const describePlannedJobEnd = (plan: Plan): InlineText | null => {
   const { until, holdMs } = plan.policy;
   if (until === null) return null;
   if (until.kind === 'verdict')
-    return inlineText`After the last step, the canary is removed and the job ends as ${inlineCode('passed')}. Stable is left to your own deploy command, whose update is not analysed.`;
+    return inlineText`After the last step, the canary is removed and the run ends as ${inlineCode('passed')}. Stable is left to your own deploy command, whose update is not analysed.`;
   const hold = inlineText`${inlineCode('resume')} continues the rollout. After ${formatDuration(holdMs)} without it (${inlineCode('hold')})`;
   if (until.kind === 'weight')
-    return inlineText`The job ends as ${inlineCode('paused')} after the step at ${formatWeight(until.weight)}. ${hold}, the next sweep or run rolls it back.`;
+    return inlineText`The run ends as ${inlineCode('paused')} after the step at ${formatWeight(until.weight)}. ${hold}, the next sweep or run rolls it back.`;
   const share = plan.capabilities.supportsAllTraffic
     ? formatPlanAllTrafficPhrase(plan)
     : formatWeight(plan.steps.at(-1)?.weight ?? 0);
-  return inlineText`The job ends as ${inlineCode('paused')} with ${share} on the canary, and your deploy step updates stable. ${hold}, the next sweep or run finishes, rolls back or halts it, depending on the state of stable.`;
+  return inlineText`The run ends as ${inlineCode('paused')} with ${share} on the canary, and your deploy step updates stable. ${hold}, the next sweep or run finishes, rolls back or halts it, depending on the state of stable.`;
 };
 
 const describePlannedApprovals = ({ steps, policy: { approval } }: Plan): InlineText | null => {

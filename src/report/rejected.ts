@@ -1,9 +1,10 @@
 import { markdownTable } from 'markdown-table';
 import { getFindingAdvice } from '../base/findings/advice-by-reason.ts';
-import { type Finding, withRuleId } from '../base/findings/finding.ts';
+import { type Finding, type Snippet, withRuleId } from '../base/findings/finding.ts';
 import { type ConfigFinding, hasConfigPosition } from '../base/findings/position.ts';
 import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
-import { getMetricEntryName } from '../base/model/metric-label.ts';
+import { withoutFullStop } from '../base/findings/sentence.ts';
+import { toConfiguredLocation } from '../base/model/metric-label.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
@@ -27,7 +28,7 @@ export const buildRejectionSections = (
 ];
 
 const LOCK_HELD_ADVICE =
-  'To wait for the other run, set `lock-wait`. To inspect or control it, run a job with `command: status`, `pause`, `promote` or `abort` outside the concurrency group of the releases.';
+  'To wait for the other run, set `lock-wait`. To inspect or control it, use the `status`, `pause`, `promote` or `abort` command. In a workflow, they must be outside the concurrency group of the releases.';
 
 const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (string | null)[] => {
   if (issues.length === 0) return [];
@@ -43,7 +44,9 @@ const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (st
   });
   const overflowNote =
     issues.length > MAX_CONFIG_ERRORS_SHOWN ? `and ${issues.length - MAX_CONFIG_ERRORS_SHOWN} more` : null;
-  const snippets = issues.slice(0, MAX_CONFIG_ERRORS_SHOWN).map(({ advice }) => advice && renderAdviceSnippet(advice));
+  const snippets = issues
+    .slice(0, MAX_CONFIG_ERRORS_SHOWN)
+    .map(({ snippet }) => (snippet ? renderSnippet(snippet.text, snippet.language) : null));
   return [
     markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }),
     overflowNote,
@@ -51,14 +54,10 @@ const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (st
   ];
 };
 
-/** A preset's metrics are one entry in the user's `metrics`. */
-const toConfiguredLocation = (where: string): string =>
-  where.replace(/^metric "([^"]+)"$/, (_match, name: string) => `metric "${getMetricEntryName(name)}"`);
-
 /** Merges findings that differ only in their location, such as the same warning for each metric of a preset. */
 export const mergeRepeatedFindings = (findings: readonly Finding[]): readonly Finding[] => {
-  const groups = Map.groupBy(findings, ({ rule, severity, message, advice, allow }) =>
-    JSON.stringify([rule, severity, message, advice, allow]),
+  const groups = Map.groupBy(findings, ({ rule, severity, message, advice, snippet, allow }) =>
+    JSON.stringify([rule, severity, message, advice, snippet, allow]),
   );
   return [...groups.values()].flatMap((group) => {
     const where = [...new Set(group.map((finding) => toConfiguredLocation(finding.where)))].join(', ');
@@ -95,16 +94,13 @@ const renderFindingWithAdvice = (finding: Finding): readonly (string | null)[] =
   const icon = SEVERITY_ICONS[finding.severity];
   const isLocationRedundant = finding.where === '' || finding.message.startsWith(finding.where);
   const where = isLocationRedundant ? inlineText`` : inlineText`${inlineCode(toConfiguredLocation(finding.where))}: `;
-  const { text, snippet } = getFindingAdvice(finding);
-  const message = withRuleId(text === '' ? finding.message : finding.message.replace(/\.$/, ''), finding.rule);
+  const { snippet } = finding;
+  const text = getFindingAdvice(finding);
+  const message = withRuleId(text === '' ? finding.message : withoutFullStop(finding.message), finding.rule);
   const heading = toMarkdown(inlineText`${icon} ${where}${inlineMessage(message)}`);
   const line = text === '' ? heading : `${heading} ${toMarkdown(inlineText`→ ${inlineMessage(text)}`)}`;
-  return snippet === '' ? [line] : [line, renderAdviceSnippet(snippet)];
+  return snippet === undefined ? [line] : [line, renderSnippet(snippet.text, snippet.language)];
 };
 
-/** Renders advice that is meant to be pasted as a code block, highlighted as YAML if it is a manifest. */
-export const renderAdviceSnippet = (advice: string): string => {
-  const isYaml = /^(apiVersion|kind|query):/m.test(advice);
-  const snippet = advice.length > MAX_SNIPPET_LENGTH ? `${advice.slice(0, MAX_SNIPPET_LENGTH)}\n…` : advice;
-  return toMarkdownCodeBlock(snippet, isYaml ? 'yaml' : '');
-};
+export const renderSnippet = (text: string, language: Snippet['language'] | '' = ''): string =>
+  toMarkdownCodeBlock(text.length > MAX_SNIPPET_LENGTH ? `${text.slice(0, MAX_SNIPPET_LENGTH)}\n…` : text, language);

@@ -22,7 +22,7 @@ import {
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
-import { formatCount, formatNumber, formatRate, formatRatio, quoteRouteLabel } from '../base/util/format.ts';
+import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
 import {
   computeAddedLatency,
@@ -139,7 +139,7 @@ export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): Inl
       : joinInline(listRouteDisplayNames(target).map(inlineCode), ', ');
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
     return inlineText`${allRoutesText}. Requests without a response cannot be broken down by path.`;
-  const counts = analysis.metrics.find(({ name }) => name === spec.name)?.counts;
+  const { counts, verdict } = analysis.metrics.find(({ name }) => name === spec.name) ?? {};
   if (counts === undefined || listCountedRoutes(counts.canary).every((route) => route === ''))
     return inlineText`${allRoutesText}. This metric is not broken down by path.`;
   const countBadResponses = reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures;
@@ -148,10 +148,7 @@ export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): Inl
       ? describeSlowestRoutes(counts, getMsPerHistogramUnit(spec) ?? 0)
       : describeWorstRoutes(counts, countBadResponses, 0.5);
   // The verdict may name the route already, with its counts at that moment.
-  const isRouteInVerdict = listCountedRoutes(counts.canary).some((route) =>
-    reason.text.includes(` on ${quoteRouteLabel(route)}`),
-  );
-  if (isRouteInVerdict && reason.cause !== 'client-errors' && routes.length <= 1) return null;
+  if ((reason.cause === 'per-route' || verdict?.namesRoute) && routes.length <= 1) return null;
   return routes.length === 0 ? inlineText`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
 };
 

@@ -2,6 +2,7 @@
 // the next step.
 
 import { getNextStepAfterRollback, ROLLBACK_DOCS_PAGE } from '../base/findings/advice-by-reason.ts';
+import { withoutFullStop } from '../base/findings/sentence.ts';
 import { withMetricTitle } from '../base/model/metric-label.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatTime } from '../base/util/format.ts';
@@ -37,7 +38,7 @@ export const explainMetricFailure = (rollout: Rollout): InlineText | null => {
   const metric = findStepMetric(getLatestStepRecord(rollout), reason.metric);
   const isStepVerdict = metric?.verdict === 'failed' && phase !== 'halted';
   const text = isStepVerdict ? withMetricTitle(plan.metrics, metric.name, metric.explanation) : reason.text;
-  return inlineText`${inlineMessage(text.replace(/\.$/, ''), MAX_MESSAGE_LENGTH)}.`;
+  return inlineText`${inlineMessage(withoutFullStop(text), MAX_MESSAGE_LENGTH)}.`;
 };
 
 const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
@@ -82,7 +83,7 @@ const describeKeptCanaryPods = (rollout: Rollout): InlineText | null => {
   if (until === null) return null;
   const { namespace, canaryDeployment } = rollout.plan.target;
   const logs = inlineCode(`kubectl -n ${namespace} logs deployment/${canaryDeployment}`);
-  return inlineText`Kept without traffic for debugging: ${logs}. Re-run this job to retry. ${inlineCode('command: abort')}, the next release, or a sweep after ${formatTime(until)} deletes them.`;
+  return inlineText`Kept without traffic for debugging: ${logs}. Run the release again to retry. The ${inlineCode('abort')} command, the next release, or a sweep after ${formatTime(until)} deletes them.`;
 };
 
 /** Advises the user what to do after a rollback. Returns null until the rollback has finished. */

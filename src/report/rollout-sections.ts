@@ -10,7 +10,7 @@ import type { Ms } from '../base/util/units.ts';
 import { hasHaltedAfterCleanup } from '../core/rollout/status.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { buildChartSection } from './chart/section.ts';
-import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
+import { type CliName, renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
 import { buildConfigChangesSection } from './config-changes.ts';
 import {
   buildAnalysisDetailsSection,
@@ -42,11 +42,12 @@ export interface RolloutReportOptions {
   readonly pods: readonly PodNote[];
   /** True if pod log lines may be shown in this report. */
   readonly showsPodLogs: boolean;
+  readonly cliName?: CliName;
 }
 
 export const buildRolloutSections = (
   rollout: Rollout,
-  { now, journal, pods, showsPodLogs }: RolloutReportOptions,
+  { now, journal, pods, showsPodLogs, cliName }: RolloutReportOptions,
   diagnostics: PodDiagnostics | undefined,
 ): readonly (ReportSection | null)[] => {
   const { steps, finishedAt } = rollout.record;
@@ -64,18 +65,21 @@ export const buildRolloutSections = (
   return [
     buildGroupStatusSection(rollout),
     buildReportSection(null, [renderRolloutNameAndVersionsLine(rollout, now)]),
-    buildReportSection(null, renderRolloutStatusParagraphs(rollout, now)),
+    buildReportSection(null, renderRolloutStatusParagraphs(rollout, now, cliName)),
     ...buildPodDiagnosticsSections(rollout, diagnostics, showsPodLogs),
     buildReportSection(null, [renderPreviewInstructions(rollout)]),
     buildReportSection(null, describeRunningChecks(rollout)),
     buildReportSection(null, [
-      ...renderPausedRolloutNextSteps(rollout),
+      ...renderPausedRolloutNextSteps(rollout, cliName),
       renderAutoscalerNoteForPausedRollout(rollout),
       rollout.phase === 'halted' && !hasHaltedAfterCleanup(rollout) ? renderLastObservedState(rollout) : null,
-      ...renderHaltedRolloutAdvice(rollout),
+      ...renderHaltedRolloutAdvice(rollout, cliName),
     ]),
     buildReportSection(null, renderDryRunResults(rollout)),
-    buildReportSection(null, [showsSteps ? renderStepTable(rollout, now) : null, renderControlCommandsHint(rollout)]),
+    buildReportSection(null, [
+      showsSteps ? renderStepTable(rollout, now) : null,
+      renderControlCommandsHint(rollout, cliName),
+    ]),
     buildOddResponsesSection(rollout),
     showsChanges ? buildReportSection(null, changes) : null,
     buildWarningsSection(rollout.record.warnings),

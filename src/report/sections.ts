@@ -9,6 +9,7 @@ import type { ContainerImage } from '../base/model/plan.ts';
 import type { Rollout, UnanalysedPeriod } from '../base/model/rollout.ts';
 import { formatDuration, formatPodCount, formatTime, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
+import type { CliName } from './commands.ts';
 import {
   boldText,
   type InlineText,
@@ -70,9 +71,9 @@ export const renderRolloutNameAndVersionsLine = (rollout: Rollout, now: Ms): str
  * Renders the paragraphs above the step table, which cover the failure, the current traffic, the impact on users and
  * any waits.
  */
-export const renderRolloutStatusParagraphs = (rollout: Rollout, now: Ms): readonly string[] => [
+export const renderRolloutStatusParagraphs = (rollout: Rollout, now: Ms, cliName: CliName): readonly string[] => [
   renderOutcomeSummary(rollout),
-  ...[...describeRolloutWaits(rollout, now), ...describeAnalysisGaps(rollout)].map(toMarkdown),
+  ...[...describeRolloutWaits(rollout, now, cliName), ...describeAnalysisGaps(rollout)].map(toMarkdown),
 ];
 
 const renderBulletList = (lines: readonly (InlineText | null)[]): string =>

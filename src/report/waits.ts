@@ -10,7 +10,7 @@ import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import type { BasisPoints, Ms } from '../base/util/units.ts';
 import { findWaitDeadline, isAwaitingApproval, isWaitNoticeable, type WaitDeadline } from '../core/rollout/status.ts';
-import { describeCanaryCleanup, describeWaysToSendCommand } from './commands.ts';
+import { type CliName, describeCanaryCleanup, describeWaysToSendCommand } from './commands.ts';
 import {
   boldText,
   type InlineText,
@@ -37,25 +37,33 @@ import { formatOldAndNewVersion, isStableOnNewVersion } from './versions.ts';
  * Describes everything that an open rollout is waiting for, such as an approval or metric data. Each line gives the
  * reason, any deadline, and who can end the wait.
  */
-export const describeRolloutWaits = (rollout: Rollout, now: Ms): readonly InlineText[] => {
+export const describeRolloutWaits = (rollout: Rollout, now: Ms, cliName: CliName): readonly InlineText[] => {
   if (rollout.phase === 'left') return describePausedRollout(rollout, now);
   if (rollout.phase !== 'progressing') return [];
   const mostUrgentWait = findMostUrgentWait(rollout.control.waits);
-  return rollout.control.waits.flatMap((wait) => describeWaitDetails(rollout, wait, wait === mostUrgentWait, now));
+  return rollout.control.waits.flatMap((wait) =>
+    describeWaitDetails(rollout, wait, wait === mostUrgentWait, now, cliName),
+  );
 };
 
 /**
  * Describes one thing that the rollout is waiting for. The headline already states the most urgent wait, so only
  * further details are added for that one.
  */
-const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean, now: Ms): readonly InlineText[] => {
+const describeWaitDetails = (
+  rollout: Rollout,
+  wait: Wait,
+  isInHeadline: boolean,
+  now: Ms,
+  cliName: CliName,
+): readonly InlineText[] => {
   switch (wait.kind) {
     case 'paused':
       return [
-        inlineText`Paused ${formatPausedBy(wait.by)} since ${formatUtcTimeToSecond(wait.since, now)}. ${describeAnalysisDuringWait(rollout)} To continue, use ${describeWaysToSendCommand(rollout, 'resume')}. Otherwise it is rolled back at ${describeExpiry(rollout, wait, now)}.`,
+        inlineText`Paused ${formatPausedBy(wait.by)} since ${formatUtcTimeToSecond(wait.since, now)}. ${describeAnalysisDuringWait(rollout)} To continue, use ${describeWaysToSendCommand(rollout, 'resume', cliName)}. Otherwise it is rolled back at ${describeExpiry(rollout, wait, now)}.`,
       ];
     case 'approval':
-      return [describePendingApproval(rollout, wait, now)];
+      return [describePendingApproval(rollout, wait, now, cliName)];
     case 'no-data':
       return isInHeadline
         ? []
@@ -100,8 +108,8 @@ const describeExpiry = (rollout: Rollout, wait: WaitForPerson, now: Ms): InlineT
 
 const MAX_APPROVERS_SHOWN = 20;
 
-const describePendingApproval = (rollout: Rollout, wait: WaitForPerson, now: Ms): InlineText =>
-  inlineText`The step at ${formatWeight(rollout.traffic.desired.canary)} has been waiting for approval since ${formatUtcTimeToSecond(wait.since, now)}. Approvers: ${describeApprovers(rollout)}. To approve, use ${describeWaysToSendCommand(rollout, 'resume')}. ${describeAnalysisDuringWait(rollout)} Without approval it is rolled back at ${describeExpiry(rollout, wait, now)}.`;
+const describePendingApproval = (rollout: Rollout, wait: WaitForPerson, now: Ms, cliName: CliName): InlineText =>
+  inlineText`The step at ${formatWeight(rollout.traffic.desired.canary)} has been waiting for approval since ${formatUtcTimeToSecond(wait.since, now)}. Approvers: ${describeApprovers(rollout)}. To approve, use ${describeWaysToSendCommand(rollout, 'resume', cliName)}. ${describeAnalysisDuringWait(rollout)} Without approval it is rolled back at ${describeExpiry(rollout, wait, now)}.`;
 
 const describeApprovers = ({ plan }: Rollout): InlineText => {
   const { approvers, selfApproval } = plan.policy.approval;
@@ -127,7 +135,7 @@ const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[]
   const endText =
     rollout.reason?.code === 'cancelled'
       ? inlineText`The run was cancelled and left the rollout in place (${inlineCode('on-cancel: keep')})`
-      : inlineText`The job ended as planned`;
+      : inlineText`The run ended as planned`;
   const notAnalysedNote = inlineText`${endText}. ${boldText(inlineText`The canary is not being analysed`)} since ${formatUtcTimeToSecond(rollout.record.finishedAt ?? since, now)}, until a command, a sweep or the next run picks up the rollout.`;
   const recheck = rollout.analysis.rechecks?.at(-1);
   const isControlRunning = findRunningControl(rollout.analysis) !== null;

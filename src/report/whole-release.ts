@@ -15,5 +15,5 @@ export const buildHelmOrApplyChangesSection = (plan: PlannedWholeRelease | undef
 };
 
 export const INCOMPLETE_RELEASE_ADVICE = `**What to do.** ${toMarkdown(
-  inlineText`Stable has the new version, and no rollout is open. Fix the cause and run the workflow again to apply the rest, or undo the release with ${inlineCode('command: rollback')}.`,
+  inlineText`Stable has the new version, and no rollout is open. Fix the cause and run again to apply the rest, or undo the release with the ${inlineCode('rollback')} command.`,
 )}`;

@@ -107,9 +107,12 @@ const checkHarm = (record: WorldRecord, run: RecordedRun, release: ClaimedReleas
 /** Returns the fewest and the most matches among any `size` requests in a row. */
 const findMatchRange = (matches: readonly boolean[], size: number): readonly [least: number, most: number] => {
   let [count, least, most] = [0, Number.POSITIVE_INFINITY, 0];
-  for (const [index, isMatch] of matches.entries()) {
-    count += Number(isMatch) - Number(matches[index - size] ?? false);
-    if (index >= Math.min(size, matches.length) - 1) [least, most] = [Math.min(least, count), Math.max(most, count)];
+  for (let index = 0; index < matches.length; index += 1) {
+    if (matches[index]) count += 1;
+    if (index >= size && matches[index - size]) count -= 1;
+    if (index < Math.min(size, matches.length) - 1) continue;
+    least = Math.min(least, count);
+    most = Math.max(most, count);
   }
   return [Math.min(least, most), most];
 };

@@ -291,13 +291,13 @@ describe('workflow annotations', () => {
     const finding = { rule: 'rbac-missing', severity: 'error', code: 'forbidden', where: 'w', message: 'm.' } as const;
     const reason = { code: 'forbidden', text: 'm', metric: null } as const;
     const findings = [
-      { ...finding, advice: 'Apply this:\nkind: Role' },
+      { ...finding, advice: 'Apply this:', snippet: { language: 'yaml' as const, text: 'kind: Role' } },
       { ...finding, advice: 'Ask.' },
       { ...finding, advice: null },
     ];
 
     expect(captureAnnotations({ kind: 'rejected', reason, findings, subject: null })).toEqual([
-      '::error title=w::m [rbac-missing] → Apply this (the snippet is in the job summary)',
+      '::error title=w::m [rbac-missing] → Apply this: see the job summary',
       '::error title=w::m [rbac-missing] → Ask',
       '::error title=w::m [rbac-missing] → Grant this RBAC permission to the user or ServiceAccount of the kubeconfig, and run again',
     ]);

@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../base/findings/sentence.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { Phase } from '../../base/model/rollout.ts';
 import type { Ms } from '../../base/util/units.ts';
@@ -131,7 +132,7 @@ const formatRefusalReply = (why: string, { command, context, cluster }: CommandR
 
 /** Turns the current workflow's URL in a message into a link. Any other URL stays plain text. */
 const withWorkflowLink = (text: string, url: string | null): InlineText => {
-  const sentence = text.replace(/\.$/, '');
+  const sentence = withoutFullStop(text);
   if (url === null || !sentence.includes(url)) return inlineMessage(sentence);
   return joinInline(
     sentence

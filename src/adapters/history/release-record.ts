@@ -44,8 +44,7 @@ export const buildReleaseRecords = (outcome: RunOutcome, currentRun: RunInfo): r
   const buildSharedFields = ({ actor, commit, url }: RunInfo, startedAt: number, finishedAt: number) => ({
     status,
     reasonCode: code,
-    // A release from a terminal has no workflow run.
-    reason: toSafeSingleLine(url === null ? text.replace(/^The workflow run/, 'The run') : text, MAX_REASON_LENGTH),
+    reason: toSafeSingleLine(text, MAX_REASON_LENGTH),
     actor,
     commit,
     runUrl: url,

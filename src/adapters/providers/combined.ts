@@ -1,9 +1,9 @@
 import { type Finding, reportTo } from '../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { BoundQuery, Sample } from '../../base/model/sample.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { formatMetricFindingLocation } from './rules/message-format.ts';
 import type { MetricDiscovery } from './scrape/check.ts';
 import { buildNeedsPrometheusFinding, isCounterQuery, type PodSource } from './scrape/index.ts';
 import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/rounds.ts';
@@ -156,7 +156,7 @@ const checkQueriesAndAssignProviders = async (
   const report = reportTo(findings);
   for (const query of prometheusQueries)
     report('scrape-fallback', {
-      where: formatMetricFindingLocation(query),
+      where: formatMetricLocation(query.metric),
       message:
         'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
     });
@@ -228,8 +228,7 @@ const discoverMetricsOnPods = async (
 
 const hasErrorForMetric = ({ findings }: ProviderCheckResult, metric: string): boolean =>
   findings.some(
-    ({ severity, where }) =>
-      severity === 'error' && (where === formatMetricFindingLocation({ metric }) || where === 'prometheus'),
+    ({ severity, where }) => severity === 'error' && (where === formatMetricLocation(metric) || where === 'prometheus'),
   );
 
 /**

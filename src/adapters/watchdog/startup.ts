@@ -58,7 +58,7 @@ export const evaluateStartup = (
   const lastLine = toShortSingleLine(log.trimEnd().split('\n').at(-1) ?? '');
   if (lastLine.includes('(Forbidden)'))
     return buildStartupFailure(
-      `lacks RBAC permissions to read the Lease. Apply the Role and RoleBinding that \`command: plan\` prints for the ServiceAccount ${plan.watchdog?.serviceAccount}`,
+      `lacks RBAC permissions to read the Lease. Apply the Role and RoleBinding that the \`plan\` command prints for the ServiceAccount ${plan.watchdog?.serviceAccount}`,
     );
   return {
     kind: 'pending',

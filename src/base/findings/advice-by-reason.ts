@@ -1,5 +1,4 @@
 import type { Reason, ReasonCode } from '../model/reason.ts';
-import { type AdviceParts, splitAdviceIntoTextAndSnippet } from '../util/advice.ts';
 import type { Finding } from './finding.ts';
 
 export const NO_USERS_ADVICE =
@@ -19,7 +18,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'metric-failed': "Find the cause in the canary's logs and metrics, and release a fixed version",
   'check-failed':
     "Read the canary's logs and release a fixed version. If the check is wrong, correct it. If the check could not run, release again",
-  'metric-no-data': `Check that users reach the canary and that it is scraped (\`command: plan\` tests each metric). With little traffic, use longer intervals or larger weights. ${NO_USERS_ADVICE}. That setting promotes a version that the metric could not analyse`,
+  'metric-no-data': `Check that users reach the canary and that it is scraped (the \`plan\` command tests each metric). With little traffic, use longer intervals or larger weights. ${NO_USERS_ADVICE}. That setting promotes a version that the metric could not analyse`,
   'canary-not-ready': 'Fix the error that the pods report, and release again',
   'watchdog-not-ready':
     "Check the watchdog's image, ServiceAccount and Role, and that its pod can reach the API server. Then release again",
@@ -29,8 +28,8 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'image-moved': 'Release by digest or with an immutable tag',
   'engine-failed': "Check the Events of the Canary or Rollout and the controller's logs, and release again",
   superseded: null,
-  cancelled: 'To release it, run the workflow again',
-  'aborted-by-user': 'To release it after all, run the workflow again',
+  cancelled: 'To release it, run again',
+  'aborted-by-user': 'To release it after all, run again',
   timeout: 'Raise `timeout`, or shorten the steps, and release again',
   'lock-held': 'Wait for that run, or set `lock-wait`',
   'lock-lost': 'See the report of the run that holds the lock now',
@@ -58,11 +57,11 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'metric-not-found': 'Check the metric names and labels, and that stable gets requests',
   'metric-invalid': 'Correct the query, and run again',
   'migration-failed': 'Check the logs of the Job and the state of the database, then run again',
-  'release-incomplete': 'Fix the cause and run again, or undo the release with `command: rollback`',
+  'release-incomplete': 'Fix the cause and run again, or undo the release with the `rollback` command',
   'promote-failed': null,
   'stable-not-updated': null,
-  'hold-expired': 'To release it, run the workflow again, and resume it within `hold`',
-  'approval-timeout': 'To release it, run the workflow again, and approve it within `approval-timeout`',
+  'hold-expired': 'To release it, run again, and resume it within `hold`',
+  'approval-timeout': 'To release it, run again, and approve it within `approval-timeout`',
   paused: null,
   'handed-over': null,
   listed: null,
@@ -73,7 +72,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'command-refused': null,
   'nothing-to-roll-back': 'Release the version that you want instead',
   'credentials-expire': 'Use credentials that stay valid for the whole rollout',
-  'internal-error': 'Please report it, with the log of this job',
+  'internal-error': 'Please report it, with the log of this run',
 };
 
 const NEXT_STEP_BY_CAUSE: Readonly<Record<NonNullable<Reason['cause']>, string | null>> = {
@@ -95,7 +94,7 @@ const NEXT_STEP_BY_CAUSE: Readonly<Record<NonNullable<Reason['cause']>, string |
 const NEXT_STEP_BY_METRIC: ReadonlyMap<string, string> = new Map([
   [
     'metric-no-data load: errors',
-    'Check that the requests in `load` succeed and can reach the pods (`command: plan` tries them on stable), and release again',
+    'Check that the requests in `load` succeed and can reach the pods (the `plan` command tries them on stable), and release again',
   ],
   [
     'metric-failed load: size',
@@ -146,25 +145,5 @@ export const getNextStepForReason = (code: ReasonCode): string | null => NEXT_ST
  * Returns the advice of a pre-flight finding. An error without advice gets the default advice for its reason code, but
  * a warning or note does not.
  */
-export const getFindingAdvice = ({
-  severity,
-  code,
-  advice,
-}: Pick<Finding, 'severity' | 'code' | 'advice'>): AdviceParts => {
-  const findingAdvice = splitAdviceIntoTextAndSnippet(advice ?? '');
-  const hasAdvice = findingAdvice.text !== '' || findingAdvice.snippet !== '';
-  return hasAdvice || severity !== 'error' ? findingAdvice : { text: getNextStepForReason(code) ?? '', snippet: '' };
-};
-
-/**
- * Formats advice as one line. If the advice includes a snippet to paste, the line points to the job summary instead of
- * including it.
- */
-export const formatAdviceLine = ({ text, snippet }: AdviceParts): string => {
-  const line = text.replace(/[:.]$/, '');
-  if (snippet === '') return line;
-  if (line === '') return 'See the job summary for the snippet to paste';
-  return /\bwrite$/i.test(line)
-    ? `${line} the snippet in the job summary`
-    : `${line} (the snippet is in the job summary)`;
-};
+export const getFindingAdvice = ({ severity, code, advice, snippet }: Finding): string =>
+  advice || (severity === 'error' && snippet === undefined ? (getNextStepForReason(code) ?? '') : '');

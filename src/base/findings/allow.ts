@@ -2,9 +2,9 @@
 // `NetworkPolicy/deny-all` or `drift`.
 
 import { RULE_CATALOG } from './catalog/index.ts';
-import { createFinding, type Finding } from './finding.ts';
+import { createFinding, type Finding, withMoreAdvice } from './finding.ts';
 import { METRIC_ALLOWANCES } from './metric-allowances.ts';
-import { toSentence } from './sentence.ts';
+import { withoutFullStop } from './sentence.ts';
 
 const findAllowEntry = (name: string | undefined, allow: readonly string[]): string | undefined =>
   allow.find((entry) => entry.toLowerCase() === name?.toLowerCase());
@@ -25,13 +25,9 @@ export const downgradeAllowedErrors = (findings: readonly Finding[], allow: read
         ...candidate,
         severity: 'warning',
         allowedBy,
-        message: `${candidate.message.replace(/\.$/, '')} (allowed by \`allow: ${allowedBy}\`).`,
+        message: `${withoutFullStop(candidate.message)} (allowed by \`allow: ${allowedBy}\`).`,
       };
-    const allowHint = `To continue with a warning, set \`allow: ${candidate.allow}\`.`;
-    return {
-      ...candidate,
-      advice: candidate.advice === null ? allowHint : `${toSentence(candidate.advice)} ${allowHint}`,
-    };
+    return withMoreAdvice(candidate, `To continue with a warning, set \`allow: ${candidate.allow}\`.`);
   });
 
 /**

@@ -1,8 +1,8 @@
 import type { ReasonCode } from '../model/reason.ts';
 import type { RouteAffinity } from '../model/sticky.ts';
-import { splitAdviceIntoTextAndSnippet } from '../util/advice.ts';
 import { RULE_CATALOG, type RuleId } from './catalog/index.ts';
 import type { FindingDefinition, Severity } from './catalog/rule.ts';
+import { toSentence, withoutFullStop } from './sentence.ts';
 
 /** A position in the user's inputs or config file. Line and column start at 1, and are null for a single-line input. */
 export interface Position {
@@ -31,6 +31,18 @@ export interface RollbackRisk {
   readonly isCertain: boolean;
 }
 
+/** Text for the user to paste, such as a Role or a kubectl command. */
+export interface Snippet {
+  readonly language: 'yaml' | 'sh';
+  readonly text: string;
+}
+
+export const toYamlSnippet = (...lines: readonly string[]): Snippet => ({
+  language: 'yaml',
+  text: lines.join('\n').trimEnd(),
+});
+export const toShellSnippet = (...lines: readonly string[]): Snippet => ({ language: 'sh', text: lines.join('\n') });
+
 /** An error, warning or note from a pre-flight rule, found before anything in the cluster is changed. */
 export interface Finding {
   readonly rule: RuleId;
@@ -41,8 +53,9 @@ export interface Finding {
   readonly where: string;
   /** The position in the inputs or config file. Set only for findings about the configuration. */
   readonly position?: Position;
-  /** Instructions for fixing the problem, which may include a snippet to paste, such as a Role. */
+  /** Instructions for fixing the problem, in one line. If there is a snippet, the last sentence introduces it. */
   readonly advice: string | null;
+  readonly snippet?: Snippet;
   /**
    * The value to list in the `allow` input to downgrade this error to a warning, such as `NetworkPolicy/deny-all` or
    * `drift`. Unset if the error cannot be downgraded.
@@ -71,6 +84,8 @@ export interface Finding {
   /** Set if an admission webhook rewrites the released images. These are the images that it would store. */
   readonly admittedImages?: readonly { readonly container: string; readonly image: string }[];
 }
+
+export type Advice = Pick<Finding, 'advice' | 'snippet'>;
 
 /** The text of a finding. Optional fields such as `severity` override the defaults from the rule catalog. */
 export type FindingDetails = Pick<Finding, 'where' | 'message'> & Partial<Omit<Finding, 'rule'>>;
@@ -106,22 +121,22 @@ export const withRuleId = (message: string, rule: string): string => `${message}
 
 /** Formats a finding as `message [rule-id] → next step`. */
 export const formatFindingLine = ({ message, rule }: Pick<Finding, 'message' | 'rule'>, nextStep: string): string =>
-  nextStep === '' ? withRuleId(message, rule) : `${withRuleId(message.replace(/\.$/, ''), rule)} → ${nextStep}`;
+  nextStep === '' ? withRuleId(message, rule) : `${withRuleId(withoutFullStop(message), rule)} → ${nextStep}`;
 
-/**
- * Formats a warning as it is saved with the rollout. The advice follows on the same line, and any snippet to paste
- * follows on its own lines.
- */
-export const formatWarningText = (warning: Finding): string => {
-  const { text, snippet } = splitAdviceIntoTextAndSnippet(warning.advice ?? '');
-  return `${formatFindingLine(warning, text)}${snippet === '' ? '' : `\n${snippet}`}`;
-};
+/** A rollout stores each warning as one text, in which the lines after the first are the snippet. */
+export const toStoredWarning = (line: string, snippet: Snippet | undefined): string =>
+  snippet === undefined ? line : `${line}\n${snippet.text}`;
 
-/**
- * Formats a pre-flight note as one log line. If its advice includes a snippet to paste, the advice is omitted here and
- * shown only in the `plan` report.
- */
-export const formatNoteLine = (note: Finding): string => {
-  const { text, snippet } = splitAdviceIntoTextAndSnippet(note.advice ?? '');
-  return text === '' || snippet !== '' ? note.message : formatFindingLine(note, text);
+export const formatWarningText = (warning: Finding): string =>
+  toStoredWarning(formatFindingLine(warning, warning.advice ?? ''), warning.snippet);
+
+/** Formats a pre-flight note as one log line. Advice with a snippet is shown only in the `plan` report. */
+export const formatNoteLine = (note: Finding): string =>
+  note.advice && note.snippet === undefined ? formatFindingLine(note, note.advice) : note.message;
+
+/** Adds a sentence to a finding's advice. It goes first if the advice ends by introducing a snippet. */
+export const withMoreAdvice = (finding: Finding, sentence: string): Finding => {
+  const { advice, snippet } = finding;
+  if (!advice) return { ...finding, advice: sentence };
+  return { ...finding, advice: snippet === undefined ? `${toSentence(advice)} ${sentence}` : `${sentence} ${advice}` };
 };

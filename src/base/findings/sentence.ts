@@ -4,11 +4,11 @@
  */
 const FIRST_LETTER_OF_PLAIN_WORD = /^[a-z](?=[a-z']*[ ,])/;
 
-/**
- * Capitalises a message fragment from a router, a preset or the API client, and adds a full stop. Multi-line text ends
- * in a snippet, so it gets no full stop.
- */
+/** Capitalises a message fragment from a router, a preset or the API client, and adds a full stop. */
 export const toSentence = (clause: string): string => {
   const text = clause.replace(FIRST_LETTER_OF_PLAIN_WORD, (letter) => letter.toUpperCase());
-  return /[.?!]$|\n/.test(text) ? text : `${text}.`;
+  return /[.?!]$/.test(text) ? text : `${text}.`;
 };
+
+/** Lets a sentence, which may come from another program, be part of a longer one. */
+export const withoutFullStop = (text: string): string => text.replace(/\.$/, '');

@@ -8,8 +8,8 @@ const IMAGE_MISTAKE_HINTS: readonly (readonly [found: RegExp, hint: string])[] =
   [/(?:^|:)(?:null|undefined|None)$/, 'looks like a missing value; check the step that prints the version'],
   [/^refs\/(?:heads|tags|pull)\//, 'looks like a git ref; use the form `REPOSITORY:TAG`'],
   [BARE_TAG, 'looks like a tag without a repository; use the full name, such as `ghcr.io/acme/checkout:TAG`'],
-  [PLACEHOLDER_TEXT, 'looks like an unreplaced placeholder; set `image`, or replace it before this step'],
-  [/:[A-Z]+_[A-Z_]+$/, 'looks like an unreplaced placeholder; set `image`, or replace it before this step'],
+  [PLACEHOLDER_TEXT, 'looks like an unreplaced placeholder; set `image`, or replace it first'],
+  [/:[A-Z]+_[A-Z_]+$/, 'looks like an unreplaced placeholder; set `image`, or replace it first'],
 ];
 
 /**

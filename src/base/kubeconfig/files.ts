@@ -162,7 +162,7 @@ const readKubeconfigFromPaths = (input: string, origin: string, sources: Kubecon
   if (origin === '$KUBECONFIG' && /^\/[\w./-]+$/.test(input))
     return createKubeconfigError(
       'kubeconfig-missing',
-      `${message}. Check that the login step writes it in this job, and not inside a container`,
+      `${message}. Check that the login step writes it in this run, and not inside a container`,
     );
   return createKubeconfigError(
     'kubeconfig-missing',

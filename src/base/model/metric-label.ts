@@ -49,3 +49,10 @@ export const withMetricTitle = (specs: readonly MetricSpec[], name: string, text
   isOnlyPresetMetricOfKind(specs, name) && OWN_SUBJECT.test(text)
     ? capitalise(text)
     : `${getMetricTitle(specs, name)}: ${text}`;
+
+/** Returns the `where` of a finding about a metric. Scripts read it from `result`, so its form is fixed. */
+export const formatMetricLocation = (name: string): string => `metric "${name}"`;
+
+/** Returns a finding's `where` as reports show it. A preset's metrics are one entry in the user's `metrics`. */
+export const toConfiguredLocation = (where: string): string =>
+  where.replace(/^metric "([^"]+)"$/, (_match, name: string) => formatMetricLocation(getMetricEntryName(name)));

@@ -42,6 +42,8 @@ export const verdictSchema = z.object({
    * any other verdict, including a `held` from such a check.
    */
   cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
+  /** True if the explanation has the figures of the worst route. */
+  namesRoute: flagSchema,
   /** Set if a `failed` verdict may have another cause than the new version. It is then rechecked before a rollback. */
   recheckCause: doubtSchema.exactOptional(),
 });
@@ -266,6 +268,8 @@ export const metricStateSchema = z.object({
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
   hasCounterDrop: flagSchema,
+  /** True once the rollout has warned that stable's failures come in bursts. */
+  hasWarnedOfBursts: flagSchema,
   /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */
   hasOverSubtracted: flagSchema,
   /** The canary's requests that were subtracted as scrapes or probes, without proof that the app counts those. */

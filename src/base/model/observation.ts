@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { VersionRole } from '../util/units.ts';
 import type { PodHealth } from './pod-health.ts';
-import { reasonCodeSchema } from './reason.ts';
+import { reasonCodeSchema, reasonSchema } from './reason.ts';
 import { containerImageSchema, countSchema, flagSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 import { trafficSchema, verificationSchema } from './traffic.ts';
 
@@ -79,6 +79,7 @@ const versionStatusSchema = z.object({
   problem: textSchema.nullable(),
   /** True if the cluster, and not the version, keeps pods from becoming ready. Never set for stable. */
   isBlockedByCluster: flagSchema,
+  shortage: reasonSchema.shape.shortage,
   /**
    * How the cluster took the canary's pods away. It is set only if no pod is serving, and this poll read the pods. It
    * means nothing before the canary has been ready.

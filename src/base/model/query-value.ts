@@ -1,5 +1,6 @@
 // Computes and formats the value of a `query` metric.
 
+import { type Advice, toYamlSnippet } from '../findings/finding.ts';
 import { listExpressionSelectors, parsePromql } from '../promql/expression.ts';
 import type { LabelMatcher } from '../promql/matcher.ts';
 import { isStatusLabel } from '../promql/statuses.ts';
@@ -100,17 +101,15 @@ export const getQueryScope = (
 };
 
 /** Says what is wrong with a gate as it is written, and what to write instead. Returns null if it has no flaw. */
-export const describeQueryFlaw = (spec: MetricSpec): Record<'message' | 'advice', string> | null => {
+export const describeQueryFlaw = (spec: MetricSpec): (Advice & { readonly message: string }) | null => {
   const flaw = findQueryGate(spec)?.flaw;
   if (flaw === undefined) return null;
   const state = flaw.kind === 'cannot-fail' ? 'cannot fail as it is written' : 'reads only stable';
   const effect =
     spec.kind === 'measured' ? 'it cannot stop a bad version' : 'canary and stable are compared on its counters';
-  const advice =
-    flaw.correction === null
-      ? 'Give it a threshold that a bad canary would break.'
-      : `Write it like this:\n${flaw.correction}`;
-  return { message: `Metric "${spec.name}" ${state}, so ${effect}.`, advice };
+  const message = `Metric "${spec.name}" ${state}, so ${effect}.`;
+  if (flaw.correction === null) return { message, advice: 'Give it a threshold that a bad canary would break.' };
+  return { message, advice: 'Write it like this:', snippet: toYamlSnippet(flaw.correction) };
 };
 
 /** False for the watch of the router until it fails, because the user did not ask for that metric. */

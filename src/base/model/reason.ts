@@ -99,6 +99,8 @@ export const reasonSchema = z.object({
   areVersionsMixed: flagSchema,
   /** True if the cluster kept the pods from running, so that the failure says nothing about the version. */
   isClusterFault: flagSchema,
+  /** With `isClusterFault`, set if the pods did not fit into the nodes or a ResourceQuota. */
+  shortage: z.enum(['nodes', 'quota']).exactOptional(),
   /** With the code `metric-no-data`, true if neither version had users. */
   isServiceIdle: flagSchema,
   /** True if the canary's image could not be pulled, so that the version never ran. */

@@ -1,6 +1,7 @@
 // Detects Flagger's syntax in `metrics`, to report one error instead of one for each key and variable. The syntax:
 // https://docs.flagger.app/usage/metrics
 
+import { toYamlSnippet } from '../../base/findings/finding.ts';
 import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
 import { getScalarText } from '../hints/numbers.ts';
 import { type ListTree, type MapTree, parseYaml, type Tree } from '../text/tree.ts';
@@ -61,13 +62,13 @@ export const findFlaggerPaste = (metrics: Tree, deployment: string): FlaggerPast
 
   const targetRef = findNestedMap(pastedItems.find(isCanary), 'spec', 'targetRef');
   const entries = pastedItems.flatMap(listNestedEntries).filter(isFlaggerMetric);
-  const advice = formatFlaggerMetrics(entries, targetRef === null ? deployment : getScalarText(targetRef, 'name'));
+  const corrected = formatFlaggerMetrics(entries, targetRef === null ? deployment : getScalarText(targetRef, 'name'));
   const otherItems = metrics.kind === 'list' ? items.filter((item) => !pastedItems.includes(item)) : [];
   const message =
-    "This is Flagger's syntax. Replace Flagger's metrics with the corrected YAML in the report. To convert a whole Canary with its templates, use `command: migrate`";
+    "This is Flagger's syntax. Replace Flagger's metrics with the corrected YAML in the report. To convert a whole Canary with its templates, use the `migrate` command";
   const place = metrics.kind === 'list' ? firstItem.place : metrics.place;
   return {
-    issue: { ...createConfigFinding('invalid-metric', place, message), advice },
+    issue: { ...createConfigFinding('invalid-metric', place, message), snippet: toYamlSnippet(corrected) },
     otherMetrics: otherItems.length === 0 ? null : { kind: 'list', items: otherItems, place: metrics.place },
   };
 };

@@ -16,7 +16,7 @@ import { findMapEntry, type MapTree, type Tree, toPlainData } from '../text/tree
 import { isRangeSensitiveQuery } from './query-shape.ts';
 import {
   compactQueryWhitespace,
-  NO_VERSION_LABEL_REASON,
+  NO_VERSION_SELECTOR_PROBLEM,
   rewriteQueryWithVersionPlaceholders,
 } from './version-selectors.ts';
 
@@ -110,7 +110,7 @@ const convertQuery = (metric: MapTree, template: MapTree, deployment: string, no
       sharesOneService: false,
     });
     if (rewritten.ok) return rewritten.value.query;
-    if (!rewritten.problem.startsWith(NO_VERSION_LABEL_REASON)) {
+    if (rewritten.problem !== NO_VERSION_SELECTOR_PROBLEM) {
       notes.push(`This metric is not converted, because ${rewritten.problem}.`);
       return MISSING_QUERY;
     }

@@ -183,6 +183,7 @@ export interface VersionNeutralQuery {
 
 export const NO_VERSION_LABEL_REASON =
   'its query has no known label that distinguishes canary from stable, so it might measure both together';
+export const NO_VERSION_SELECTOR_PROBLEM = `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`;
 
 export const READS_STABLE_REASON =
   'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
@@ -245,9 +246,7 @@ export const rewriteQueryWithVersionPlaceholders = (
     return problem(
       'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`',
     );
-  return problem(
-    `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
-  );
+  return problem(NO_VERSION_SELECTOR_PROBLEM);
 };
 
 /**

@@ -15,7 +15,10 @@ const ADVICE_BY_ALIAS: readonly (readonly [names: RegExp, advice: string])[] = [
     'Remove it. The runner connects directly to the API server in `kubeconfig`, so a private cluster needs a runner inside its network',
   ],
   [/^action$/, 'Use `command` to choose the operation'],
-  [/^(?:canary)?analysis$/, 'Put its metrics in `metrics`. To convert a whole Flagger Canary, use `command: migrate`'],
+  [
+    /^(?:canary)?analysis$/,
+    'Put its metrics in `metrics`. To convert a whole Flagger Canary, use the `migrate` command',
+  ],
   [/^(?:stepweights?|maxweight|canaryweight)$/, 'List the weight of each step, such as `weights: 10, 20, 50`'],
   [
     /^(?:(?:image)?tag|version|registry|repository|imagename)$/,
@@ -25,7 +28,7 @@ const ADVICE_BY_ALIAS: readonly (readonly [names: RegExp, advice: string])[] = [
   [/^(?:name|app(?:name)?|workload|release(?:name)?|deploymentname)$/, 'Use `deployment` to name the workload'],
   [/^(?:chart|values?(?:files?)?)$/, 'Put your `helm upgrade` arguments in `helm`'],
   [/^(?:ingress|httproute|virtualservice)(?:name)?$/, 'Use `route: KIND/NAME` to name the object that splits traffic'],
-  [/^dryrun$/, 'Use `command: plan` to run all checks without changing anything'],
+  [/^dryrun$/, 'Use the `plan` command to run all checks without changing anything'],
   [/^(?:wait|atomic|autorollback)$/, 'Remove it. The action always waits for the rollout, and rolls back on failure'],
   [
     /^(?:kubeconfig(?:data|file|path|base64)|base64kubeconfig)$/,

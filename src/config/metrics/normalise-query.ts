@@ -130,7 +130,7 @@ export const listQueryRewriteWarnings = ({ readScalar }: MetricFields): readonly
     if (rewrittenQuery === originalQuery) continue;
     const line = rewrittenQuery.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
     const displayText =
-      line.length > MAX_SHOWN_QUERY_LENGTH || line.includes('`') ? 'shown by `command: plan`' : `\`${line}\``;
+      line.length > MAX_SHOWN_QUERY_LENGTH || line.includes('`') ? 'shown by the `plan` command' : `\`${line}\``;
     warnings.push(
       `\`${key}\` is not valid as written, and was rewritten as ${displayText}. Use that form to remove this warning`,
     );

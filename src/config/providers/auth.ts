@@ -157,10 +157,10 @@ const findAuthSettingProblem = (cloud: Cloud, name: string, value: string): stri
   const validNames = Object.keys(SETTING_FORMATS_BY_CLOUD[cloud]);
   const format = validNames.includes(name) ? SETTING_FORMATS_BY_CLOUD[cloud][name] : undefined;
   if (format !== undefined && value === '')
-    return `\`${name}\` is empty. Check that its secret or variable is available to this job`;
+    return `\`${name}\` is empty. Check that its secret or variable is available to this run`;
   if (format !== undefined) return format.isValid(value) ? null : `\`${name}\` must be ${format.expectedFormat}`;
   if (isCredentialName(name))
-    return 'This input names an identity and must not contain keys. Pass keys as environment variables of the step';
+    return 'This input names an identity and must not contain keys. Pass keys as environment variables';
   return name === ''
     ? `Expected \`NAME=VALUE\` after \`${cloud}\`. Valid names: ${formatBacktickList(validNames)}`
     : `Unknown setting for \`${cloud}\`${suggestClosestName(name, validNames)}`;
@@ -280,7 +280,7 @@ const listCloudAuthEndpointProblems = (
     );
   if (isChosenByFile)
     problems.push(
-      `${input} is set in the config file, which a pull request can change, and is not a known \`${cloud}\` endpoint. To send credentials there, set ${input} in the workflow`,
+      `${input} is set in the config file, which a pull request can change, and is not a known \`${cloud}\` endpoint. To send credentials there, set ${input} as an input or flag`,
     );
   if (!isHttpsOrLoopback(new URL(target.url)))
     problems.push(`Cloud credentials are never sent over \`http://\`. Use \`https://…\` in ${input}`);

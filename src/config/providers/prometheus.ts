@@ -98,7 +98,7 @@ export const readPrometheusSpec = (reader: ConfigReader): PrometheusSpec | null 
   if (address.kind === 'url' && urlInput?.source === 'file' && headers.length > 0)
     reader.warn(
       'credentials-to-file-address',
-      '`prometheus-headers` are sent to a URL from the config file, which a pull request can change. Set `prometheus` in the workflow',
+      '`prometheus-headers` are sent to a URL from the config file, which a pull request can change. Set `prometheus` as an input or flag',
     );
   return withCloudAuth(reader, { address, headers: requestHeaders, ca });
 };

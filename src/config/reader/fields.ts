@@ -165,7 +165,7 @@ export const requireInput = (reader: ConfigReader, name: InputName, hint = ''): 
   if (isInputCertainlyUnset(reader, name))
     reader.report(
       buildWholeInputPosition(name),
-      `\`${name}\` is missing. Set it in the workflow or the config file${hint}`,
+      `\`${name}\` is missing. Set it as an input or flag, or in the config file${hint}`,
       'missing-input',
     );
 };

@@ -28,7 +28,7 @@ export const readJobManifestText = (
   }
   const result = readWorkspaceFile(path);
   if (result.kind === 'read') return result.text;
-  const missingMessage = `The Job manifest ${quoteUserValue(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
+  const missingMessage = `The Job manifest ${quoteUserValue(path)} does not exist in the workspace. Check the path, and that the repository is checked out`;
   report(place, result.kind === 'missing' ? (findPathVariableProblem(path) ?? missingMessage) : result.why);
   return null;
 };

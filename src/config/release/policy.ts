@@ -152,6 +152,6 @@ export const rejectConflictsWithUntilVerdict = (reader: ConfigReader, policy: Ro
     rejectInputIfSet(
       reader,
       'on-cancel',
-      '`on-cancel: keep` would end the job without a verdict, so it cannot be combined with `until: verdict`. Remove it',
+      '`on-cancel: keep` would end the run without a verdict, so it cannot be combined with `until: verdict`. Remove it',
     );
 };

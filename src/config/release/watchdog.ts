@@ -37,7 +37,7 @@ export const readWatchdogSpec = (reader: ConfigReader): WatchdogSpec | null => {
   if (reader.getInput('watchdog-service-account') === null)
     reader.report(
       locateInput(reader, 'watchdog-service-account'),
-      '`watchdog-service-account` is missing. The watchdog Job needs a ServiceAccount with the Role that `command: plan` prints',
+      '`watchdog-service-account` is missing. The watchdog Job needs a ServiceAccount with the Role that the `plan` command prints',
     );
   return serviceAccount === null ? null : { image, serviceAccount, afterMs };
 };

@@ -36,7 +36,7 @@ const translateNonPosixVariable = (name: string): string => {
 /** Describes an unexpanded variable or expression in the text. Returns null if there is none. */
 export const describeUnexpandedVariable = (text: string): string | null => {
   if (text.includes('${{'))
-    return 'GitHub does not evaluate expressions in the config file. Set this input in the workflow';
+    return 'GitHub does not evaluate expressions in the config file. Set this value as an input or flag';
   if (/\{\{.*\}\}/.test(text))
     return `\`{{ … }}\` is not evaluated. Workflow expressions start with \`$\`, as in \`\${{ … }}\``;
   const [variable, ...names] = NON_POSIX_VARIABLE.exec(text) ?? [];

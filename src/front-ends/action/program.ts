@@ -85,8 +85,8 @@ const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { clus
   if (outcome.kind !== 'planned' && outcome.kind !== 'rejected') return;
   if (outcome.kind === 'rejected' && outcome.findings.every(hasConfigPosition)) {
     // The annotations show configuration errors, but not the YAML to paste.
-    for (const { where, advice } of outcome.findings)
-      if (advice !== null) log.block(`Corrected YAML for ${where}`, advice);
+    for (const { where, snippet } of outcome.findings)
+      if (snippet !== undefined) log.block(`Corrected YAML for ${where}`, snippet.text);
     return;
   }
   log.block(

@@ -53,7 +53,7 @@ const loadConfigFile = ({
   const result = readWorkspaceFile(root, pathInRoot);
   if (result.kind === 'refused') return reject(result.why);
   if (result.kind === 'missing') {
-    const advice = 'Check that the repository is checked out before this step';
+    const advice = 'Check the path, and that the repository is checked out';
     return reject(describeMissingFile(path, advice, (candidatePath) => readWorkspaceFile(workspace, candidatePath)));
   }
   return { file: { path, text: result.text }, issue: null, ...(shadowedFile === undefined ? {} : { shadowedFile }) };

@@ -49,7 +49,7 @@ const resolveMigrationFiles = (workspace: string, inputPath: string): Result<rea
     if (fileResult.kind === 'refused') return problem(fileResult.why);
   }
   return problem(
-    `No YAML file found at ${quoteUserValue(path)} in the workspace. Check that the repository is checked out before this step`,
+    `No YAML file found at ${quoteUserValue(path)} in the workspace. Check the path, and that the repository is checked out`,
   );
 };
 

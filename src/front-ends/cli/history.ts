@@ -13,7 +13,6 @@ import { EXIT_CODES } from './exit-codes.ts';
 import { mergeSearchScopes, warnOfUnreadableApp } from './other-apps.ts';
 import { isJsonOutput, printOutcome } from './print.ts';
 import type { CliContext } from './subcommand.ts';
-import { rewordMessageForCli } from './wording.ts';
 
 const HEADER = ['ENDED (UTC)', 'DEPLOYMENT', 'VERSION', 'OUTCOME', 'REASON', 'BY', 'LINK'];
 
@@ -35,10 +34,8 @@ const listReleaseCells = (release: ListedRelease): readonly string[] => {
   return cells;
 };
 
-const printReleaseTable = ({ terminal, programName }: CliContext, releases: readonly ListedRelease[]): void => {
-  const rows = releases.map((release) =>
-    listReleaseCells({ ...release, reason: rewordMessageForCli(release.reason, programName) }),
-  );
+const printReleaseTable = ({ terminal }: CliContext, releases: readonly ListedRelease[]): void => {
+  const rows = releases.map(listReleaseCells);
   const width = terminal.getWidth('stdout');
   // Scripts read the columns of a release from one line, so a pipe has no limit.
   terminal.writeStdout(formatTextTable([HEADER, ...rows], Number.isFinite(width) ? width : null));

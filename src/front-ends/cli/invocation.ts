@@ -12,7 +12,6 @@ import { withMaskedLog } from '../bootstrap/exits.ts';
 import type { FrontEndLog, Invocation } from '../bootstrap/invocation.ts';
 import type { FlagInputs, ParsedOptions } from './flags.ts';
 import type { Terminal, TerminalStyle } from './terminal.ts';
-import { rewordMessageForCli } from './wording.ts';
 
 /** Returns the nearest directory at or above `start` that has a config file or `.git`. Falls back to `start`. */
 export const findWorkspaceRoot = (start: string, folder = start): string => {
@@ -30,16 +29,16 @@ const STYLES_BY_LOG_LEVEL: Partial<Record<JournalEntry['level'], TerminalStyle>>
  * Creates the CLI's log, which prints each warning and one-line notice only once. They would otherwise repeat, because
  * `run` also reads the configuration for its plan, and `status --watch` reads it on every poll.
  */
-const createTerminalLog = ({ writeMessage }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
+const createTerminalLog = ({ writeMessage }: Terminal, isVerbose: boolean): FrontEndLog => {
   const printedTexts = new Set<string>();
   const printOnce = (text: string, style: TerminalStyle): void => {
-    if (!printedTexts.has(text)) writeMessage(rewordMessageForCli(text, name), style);
+    if (!printedTexts.has(text)) writeMessage(text, style);
     printedTexts.add(text);
   };
   return {
     entry: (entry) => {
       if (entry.level === 'debug' && !isVerbose) return;
-      const text = rewordMessageForCli(formatJournalEntryLines(entry).join('\n'), name);
+      const text = formatJournalEntryLines(entry).join('\n');
       writeMessage(text, STYLES_BY_LOG_LEVEL[entry.level]);
     },
     warning: (text) => printOnce(`Warning: ${text}`, 'yellow'),
@@ -121,7 +120,7 @@ export const createCliInvocation = (options: InvocationOptions): Invocation => {
     env,
     context: buildCliRunContext(env, workspace),
     inputs: { values: { ...values, command }, unknown: [] },
-    log: createTerminalLog(terminal, options.programName, parsedOptions['verbose'] === true),
+    log: createTerminalLog(terminal, parsedOptions['verbose'] === true),
     cancelSignal,
     secrets,
     maskSecrets: terminal.maskSecrets,

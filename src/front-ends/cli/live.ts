@@ -5,7 +5,6 @@ import { listMembers } from '../../base/model/group.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { CliContext } from './subcommand.ts';
 import { renderRolloutView } from './view.ts';
-import { rewordMessageForCli } from './wording.ts';
 
 const REDRAW_INTERVAL_MS = 250;
 const CTRL_C = '\x03';
@@ -52,7 +51,7 @@ export const createLiveView = (cli: CliContext): LiveView => {
     const activeRollouts = [...rollouts.values()];
     const views = activeRollouts.map((rollout) => renderRolloutView(rollout, systemClock.now(), colorize));
     const hints = activeRollouts.slice(-1).map((rollout) => colorize('dim', formatCtrlCHint(cli, rollout)));
-    drawLiveView(rewordMessageForCli(`\n${[...views, ...hints].join('\n\n')}`, cli.programName));
+    drawLiveView(`\n${[...views, ...hints].join('\n\n')}`);
   };
   const startRedrawing = (): (() => void) => {
     const releaseKeyboard = captureKeyboardInput(cli);

@@ -14,7 +14,6 @@ import { buildResultOutput, type ResultJson } from '../../report/result.ts';
 import { wrapText } from '../../report/text-layout.ts';
 import type { ReportingContext } from '../bootstrap/reporting.ts';
 import type { CliContext } from './subcommand.ts';
-import { rewordMessageForCli } from './wording.ts';
 
 /** The CLI is installed without the manual, so reports link to its pages. */
 const MANUAL_BASE_URL = 'https://github.com/OWNER/canary-rollout/blob/v1';
@@ -34,10 +33,15 @@ const withCliFlagNamesInFindings = (outcome: RunOutcome): RunOutcome => {
   return { ...outcome, findings: outcome.findings.map(withFlagLocation) };
 };
 
-const buildCliReportOptions = ({ failedPods }: JobResult, reporting?: ReportingContext): ReportOptions => ({
+const buildCliReportOptions = (
+  cliName: string,
+  { failedPods }: JobResult,
+  reporting?: ReportingContext,
+): ReportOptions => ({
   ...reporting?.clusterLabel,
   now: systemClock.now(),
   journal: [],
+  cliName,
   pods: failedPods,
   showsPodLogs: true,
   actionUrl: MANUAL_BASE_URL,
@@ -62,12 +66,12 @@ export const formatTerminalReport = (
 ): string => {
   const report = buildReportDocument(
     withCliFlagNamesInFindings(runResult.outcome),
-    buildCliReportOptions(runResult, reporting),
+    buildCliReportOptions(programName, runResult, reporting),
   );
   const sections = report.sections.filter(({ title }) => title === null || options['verbose'] === true);
   const width = terminal.getWidth(stream);
   const text = markdownToPlainText(
-    rewordMessageForCli(renderReportDocument({ ...report, sections }, 'unfolded', SUMMARY_SIZE_LIMIT), programName),
+    renderReportDocument({ ...report, sections }, 'unfolded', SUMMARY_SIZE_LIMIT),
     width,
   );
   const hiddenTitles = report.sections
@@ -92,12 +96,8 @@ export const saveFullReport = async (
 ): Promise<void> => {
   const { context, log } = cli.run;
   const file = createJobSummaryWriter({ context: { ...context, summaryPath: null }, warn: log.warning });
-  const reword = (text: string): string => rewordMessageForCli(text, cli.programName);
-  // The event log becomes a code block, which is not reworded with the rest.
-  const journal = reporting.journal.entries().map((entry) => ({ ...entry, text: reword(entry.text) }));
-  await file.write(
-    reword(renderJobSummary(runResult.outcome, { ...buildCliReportOptions(runResult, reporting), journal })),
-  );
+  const options = buildCliReportOptions(cli.programName, runResult, reporting);
+  await file.write(renderJobSummary(runResult.outcome, { ...options, journal: reporting.journal.entries() }));
   if (file.path() !== null) cli.terminal.writeStderr(`\nFull report: ${file.path()}`, 'dim');
 };
 

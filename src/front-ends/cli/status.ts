@@ -18,7 +18,6 @@ import { getCliExitCode } from './outcome-exit-code.ts';
 import { buildResultJson, isJsonOutput, printOutcome } from './print.ts';
 import type { CliContext } from './subcommand.ts';
 import { formatStatusEntryTitle, renderStatusEntry } from './view.ts';
-import { rewordMessageForCli } from './wording.ts';
 
 const POLL_INTERVAL_MS: Ms = 2_000;
 
@@ -32,8 +31,8 @@ const describeNoRollout = (outcome: RunOutcome): string =>
     ? `No rollout is open. ${toPlainText(describeSearchScope(outcome.searchScope))}`
     : 'No rollout is open';
 
-const printStatusText = ({ terminal, programName }: CliContext, text: string): void =>
-  terminal.writeStdout(wrapText(rewordMessageForCli(text, programName), terminal.getWidth('stdout')));
+const printStatusText = ({ terminal }: CliContext, text: string): void =>
+  terminal.writeStdout(wrapText(text, terminal.getWidth('stdout')));
 
 /** Formats one status line for each rollout, with its metrics. */
 const formatStatusLines = (entries: readonly RolloutEntry[], now: Ms): readonly string[] =>
@@ -78,7 +77,7 @@ const createStatusPrinter = (
       const views =
         entries.length === 0
           ? [describeNoRollout(result.outcome)]
-          : entries.map((entry) => rewordMessageForCli(renderStatusEntry(entry, now, colorize), cli.programName));
+          : entries.map((entry) => renderStatusEntry(entry, now, colorize));
       drawLiveView(`\n${[...views, colorize('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
       return;
     }

@@ -113,7 +113,7 @@ const checkWorkflowCanBeDispatched = (
   if (lookup.kind === 'unknown') {
     if (lookup.ref === null) {
       const message = `Could not determine which branch the workflow would run on: ${lookup.why}`;
-      report('workflow-ref-unknown', { where, message, advice: 'Re-run the job.' });
+      report('workflow-ref-unknown', { where, message, advice: 'Run again.' });
     } else {
       const message = `Could not check whether the workflow can be started: ${lookup.why}`;
       report('workflow-unchecked', { where, message });

@@ -1,6 +1,7 @@
 // Reads stable's metrics from before the rollout, and calibrates the canary analysis with them.
 
 import type { ReportFinding } from '../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { LatencySpec } from '../../base/model/metric-spec.ts';
 import type { BoundQuery, Sample } from '../../base/model/sample.ts';
 import type { MetricsProvider } from '../../base/ports/metrics-provider.ts';
@@ -14,7 +15,6 @@ import {
 import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import type { PlanInputs } from '../../core/rollout/plan.ts';
 import { readMetricHistory } from './history.ts';
-import { formatMetricLocation } from './preset-findings.ts';
 import { withStableBaselineFailureRatio } from './preset-signals.ts';
 
 /**
@@ -109,7 +109,7 @@ const hasOnlyProbeTraffic = (metric: EvidenceSpec, history: StableSamples['histo
 
 const reportNoHistory = ({ name }: EvidenceSpec, report: ReportFinding): void =>
   report('metrics-no-history', {
-    where: formatMetricLocation({ name }),
+    where: formatMetricLocation(name),
     message:
       'The metrics provider has no history for stable. Whether its errors come in bursts will be measured during the steps.',
     advice:
@@ -117,7 +117,7 @@ const reportNoHistory = ({ name }: EvidenceSpec, report: ReportFinding): void =>
   });
 
 const reportMissingBuckets = ({ name }: EvidenceSpec, current: Sample | null, report: ReportFinding): void => {
-  const where = formatMetricLocation({ name });
+  const where = formatMetricLocation(name);
   if (current?.kind === 'error') {
     const message = `Stable's histogram could not be read: ${current.message}`;
     const advice = 'Check the load on the metrics provider, and run the release again.';

@@ -1,5 +1,12 @@
-import { createFinding, type Finding, type ReportFinding } from '../../base/findings/finding.ts';
+import {
+  createFinding,
+  type Finding,
+  type ReportFinding,
+  type Snippet,
+  toYamlSnippet,
+} from '../../base/findings/finding.ts';
 import { toSentence } from '../../base/findings/sentence.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { LatencySpec, MetricSpec, PresetSpec } from '../../base/model/metric-spec.ts';
 import type { MetricsGap } from '../../base/ports/data-plane.ts';
 import type { Preset, PresetVariant } from '../../base/ports/preset.ts';
@@ -32,8 +39,6 @@ const rejectPreset = (finding: Finding): PresetResolution => ({
 /** Marks a finding as possibly transient, because the next scrapes may create the missing series. */
 const MAY_BE_TRANSIENT = { expectedRecovery: 'perhaps' } as const;
 
-export const formatMetricLocation = ({ name }: { readonly name: string }): string => `metric "${name}"`;
-
 /**
  * The reason why a preset is unusable: it has no usable series (`empty`), or cannot distinguish canary from stable
  * (`bothVersionsSeries`).
@@ -61,12 +66,13 @@ export const describeSelectedPreset = ({ name }: PresetSummary, { requests }: Pr
   advice: `Set \`preset: ${name}\` to pin it.`,
 });
 
-const formatMetricsInputSnippet = ({ requests, failures }: PresetVariant): string =>
-  `metrics: |\n  - name: errors\n    requests: ${requests}\n    failures: ${failures}`;
+const formatMetricsInputSnippet = ({ requests, failures }: PresetVariant): Snippet =>
+  toYamlSnippet('metrics: |', '  - name: errors', `    requests: ${requests}`, `    failures: ${failures}`);
 
 export const describeSelectedAppCounter = (variant: PresetVariant) => ({
   message: `\`preset: auto\` selected \`${getSelectorMetricName(variant.requests)}\`, which counts stable's requests by status code.`,
-  advice: `To pin the error rate to this counter, set:\n${formatMetricsInputSnippet(variant)}`,
+  advice: 'To pin the error rate to this counter, set:',
+  snippet: formatMetricsInputSnippet(variant),
 });
 
 const MAX_NAMED_COUNTERS = 5;
@@ -84,10 +90,18 @@ export const rejectAmbiguousCounters = (
   const names = formatCodeList(
     counters.slice(0, MAX_NAMED_COUNTERS).map(({ requests }) => getSelectorMetricName(requests)),
   );
-  const where = formatMetricLocation(spec);
+  const where = formatMetricLocation(spec.name);
   const message = `Stable's pods expose counters with a status label (${names}), but \`preset: auto\` cannot determine whether they count incoming or outgoing requests.`;
-  const advice = `Specify the counter for incoming requests:\n${formatMetricsInputSnippet(first)}`;
-  return rejectPreset(createFinding('preset-ambiguous-counter', { where, message, advice, ...MAY_BE_TRANSIENT }));
+  const advice = 'Specify the counter for incoming requests:';
+  return rejectPreset(
+    createFinding('preset-ambiguous-counter', {
+      where,
+      message,
+      advice,
+      snippet: formatMetricsInputSnippet(first),
+      ...MAY_BE_TRANSIENT,
+    }),
+  );
 };
 
 export const reportOneProtocol = (
@@ -97,7 +111,7 @@ export const reportOneProtocol = (
   report: ReportFinding,
 ): void =>
   report('preset-one-protocol', {
-    where: formatMetricLocation(spec),
+    where: formatMetricLocation(spec.name),
     message: `The \`${name}\` preset analyses only the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} on these routes.`,
     advice: `Add a separate metric for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}.`,
   });
@@ -113,7 +127,7 @@ export const reportNoLatencyHistogram = (
       ? 'no histogram or summary of request durations was found'
       : `stable has no histogram or summary named \`${getSelectorMetricName(histogram).replace(/_bucket$/, '')}\``;
   const message = `The \`${name}\` preset analyses error rate but not latency: ${reason}`;
-  const where = formatMetricLocation(spec);
+  const where = formatMetricLocation(spec.name);
   if (spec.bound === null) report('preset-no-latency', { where, message: `${message}.`, advice, severity: 'warning' });
   else report('preset-no-latency', { where, message: `${message}. \`bound\` requires a latency histogram.`, advice });
 };
@@ -129,7 +143,7 @@ export const reportBoundNeedsBuckets = (
       ? ['is a native histogram', 'make Prometheus keep the classic buckets too (`always_scrape_classic_histograms`)']
       : ['has only `_sum` and `_count`', 'export a histogram with a bucket at that bound'];
   report('preset-no-latency', {
-    where: formatMetricLocation(spec),
+    where: formatMetricLocation(spec.name),
     message: `\`bound\` needs classic histogram buckets, but stable's \`${name}\` ${state}.`,
     advice: `Remove \`bound\` to compare mean latency, or ${remedy}.`,
   });
@@ -146,7 +160,7 @@ export const rejectUnusablePreset = (
   presets: readonly Preset[],
   miss: PresetMiss | null,
 ): PresetResolution => {
-  const where = formatMetricLocation(spec);
+  const where = formatMetricLocation(spec.name);
   if (miss === null) {
     const presetNames = [AUTO_PRESET, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
     const message = `Unknown preset \`${spec.preset}\`. Available presets: ${presetNames}`;
@@ -210,7 +224,7 @@ export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]
   const routerAdvice =
     gap?.advice ?? inseparableMisses.find(({ preset, why }) => why === preset.bothVersionsSeries?.why)?.preset.advice;
   const advice = routerAdvice === undefined ? generalAdvice : `${routerAdvice} ${generalAdvice}`;
-  const details = { where: formatMetricLocation(spec), message, advice };
+  const details = { where: formatMetricLocation(spec.name), message, advice };
   if (noStatusReason !== undefined) return rejectPreset(createFinding('preset-no-status', details));
   return rejectPreset(createFinding('preset-no-data', { ...details, ...(counters.length > 0 && MAY_BE_TRANSIENT) }));
 };

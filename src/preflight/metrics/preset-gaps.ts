@@ -2,13 +2,14 @@
 
 import { reportTo } from '../../base/findings/finding.ts';
 import type { ObjectCache } from '../../base/kube/objects.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { CountedSpec, PresetSpec } from '../../base/model/metric-spec.ts';
 import { SIGNALS } from '../../base/model/signals.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { DataPlane, MetricsGap } from '../../base/ports/data-plane.ts';
 import type { Preset, PresetSelectors, PresetVariant } from '../../base/ports/preset.ts';
 import { HTTP_ERROR_PATTERN } from '../../base/promql/statuses.ts';
-import { AUTO_PRESET, formatMetricLocation, type PresetResolution } from './preset-findings.ts';
+import { AUTO_PRESET, type PresetResolution } from './preset-findings.ts';
 import { buildErrorRateMetric } from './preset-metrics.ts';
 
 export const detectMetricsGaps = (
@@ -77,7 +78,7 @@ export const withMetricsGaps = async (
       metrics.push(buildErrorPageMetric(spec, preset, variant, gap.errorPageStatus, target));
       message += ` The rate of ${gap.errorPageStatus}, the default page's status, is therefore compared too. A page with status 200 hides the error.`;
     }
-    report(gap.rule, { where: formatMetricLocation(spec), message, advice: gap.advice });
+    report(gap.rule, { where: formatMetricLocation(spec.name), message, advice: gap.advice });
     prefersAppMetrics ||= gap.prefersAppMetrics === true;
   }
   return { ...resolution, metrics, findings, prefersAppMetrics };

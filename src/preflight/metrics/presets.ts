@@ -1,6 +1,8 @@
 // Resolves each `preset` to the metrics that have data for stable.
 
 import { type Finding, hasErrors, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
+import { withoutFullStop } from '../../base/findings/sentence.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { ConfiguredMetric, LatencySpec, MetricSpec, PresetSpec } from '../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../base/model/placeholders.ts';
 import type { Target } from '../../base/model/target.ts';
@@ -11,7 +13,6 @@ import {
   AUTO_PRESET,
   describeSelectedAppCounter,
   describeSelectedPreset,
-  formatMetricLocation,
   getSelectorMetricName,
   type PresetMiss,
   type PresetResolution,
@@ -204,7 +205,7 @@ const findPresetVariantWithData = async (
       continue;
     }
     if (!isMissingStatusFinding(probeResult.problem)) return { kind: 'query-failed', finding: probeResult.problem };
-    hiddenFailureReasons.push(probeResult.problem.message.replace(/\.$/, ''));
+    hiddenFailureReasons.push(withoutFullStop(probeResult.problem.message));
   }
   const { bothVersionsSeries } = preset;
   const counterNames = [...new Set(variants.map(({ requests }) => getSelectorMetricName(requests)))];
@@ -277,7 +278,7 @@ const buildPresetMetrics = async (
   const findings: Finding[] = [];
   const report = reportTo(findings);
   if (spec.preset === AUTO_PRESET)
-    report('preset-auto-selected', { where: formatMetricLocation(spec), ...selectionText });
+    report('preset-auto-selected', { where: formatMetricLocation(spec.name), ...selectionText });
   if (detectRouteProtocols(target) === 'both' && variant.protocol !== 'any')
     reportOneProtocol(spec, preset, variant.protocol, report);
   if (latency === null) {
@@ -351,7 +352,7 @@ const buildMetricsWithAppHistogram = (
 const checkDuplicateMetricNames = (metrics: readonly MetricSpec[], report: ReportFinding): void => {
   const names = metrics.map(({ name }) => name);
   for (const name of new Set(names.filter((name, index) => names.indexOf(name) !== index))) {
-    const where = formatMetricLocation({ name });
+    const where = formatMetricLocation(name);
     const advice = 'Give the preset a different `name`.';
     report('metrics-duplicate-name', { where, message: 'Two metrics have this name.', advice });
   }

@@ -4,6 +4,7 @@ import { METRIC_ALLOWANCES } from '../../base/findings/metric-allowances.ts';
 import type { ObjectCache } from '../../base/kube/objects.ts';
 import { listPodProbes, type PodProbe } from '../../base/kube/pod-probes.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { MetricSpec } from '../../base/model/metric-spec.ts';
 import { MIN_REQUESTS_FOR_QUERY } from '../../base/model/query-gate.ts';
 import { type BoundQuery, parseSeriesLabels, type Sample } from '../../base/model/sample.ts';
@@ -37,7 +38,6 @@ import {
   type StableSamples,
   withoutProbeTraffic,
 } from './calibrate-metrics.ts';
-import { formatMetricLocation } from './preset-findings.ts';
 import { detectMetricsGaps } from './preset-gaps.ts';
 import { withCountedScrapes, withDetectedLabelsAndProbes, withProvenProbes } from './preset-signals.ts';
 import { type MetricProbe, resolvePresets } from './presets.ts';
@@ -136,7 +136,7 @@ const validateMetricsOnce = async (
     : providerCheck.findings;
   const findings = [
     ...downgradeAllowedErrors([...resolution.findings, ...providerFindings.map(downgradeIfDryRun)], allow),
-    ...notices.filter(({ where }) => customMetricNames.some((name) => where === formatMetricLocation({ name }))),
+    ...notices.filter(({ where }) => customMetricNames.some((name) => where === formatMetricLocation(name))),
   ];
   // The analysis is calibrated for the canary's size at the first step. The canary has the fewest pods then, so
   // differences between individual pods affect its metrics most.
@@ -176,7 +176,11 @@ const validateMetricsOnce = async (
   });
   const workerFindings = collectFindings((report) => {
     for (const metric of comparativeMetrics)
-      checkMultiWorkerCounters(formatMetricLocation(metric), findMetricSample(stableSamples.history, metric), report);
+      checkMultiWorkerCounters(
+        formatMetricLocation(metric.name),
+        findMetricSample(stableSamples.history, metric),
+        report,
+      );
   });
   const waitingMetrics = comparativeMetrics.filter(
     (metric) => !isReplacement(metrics, metric) && doesMetricWaitForUsers(spec, metric),
@@ -186,7 +190,7 @@ const validateMetricsOnce = async (
     for (const metric of waitingMetrics) {
       const history = watchedHistory ?? findMetricSample(userSamples.history, metric);
       checkTrafficIsSufficient(
-        formatMetricLocation(metric),
+        formatMetricLocation(metric.name),
         history,
         withRequestMinimum(spec, metric),
         report,
@@ -280,7 +284,7 @@ const createErrorDowngraderForDryRunMetrics = (
 ): ((metricFinding: Finding) => Finding) => {
   const dryRunLocations = metrics
     .filter(({ dryRun }) => dryRun || analysis.mode === 'dry-run')
-    .map(formatMetricLocation);
+    .map(({ name }) => formatMetricLocation(name));
   const isMisleadingSelector = ({ allow }: Finding): boolean =>
     Object.values(METRIC_ALLOWANCES).some((allowance) => allowance === allow);
   return (metricFinding) =>
@@ -300,7 +304,7 @@ const checkSelectorsAgainstHistory = (
   isCustomMetric: boolean,
   report: ReportFinding,
 ): void => {
-  const where = formatMetricLocation(metric);
+  const where = formatMetricLocation(metric.name);
   const historySample = findMetricSample(history, metric);
   const key = findNonCounterSelectorKey(historySample);
   if (key !== null) {

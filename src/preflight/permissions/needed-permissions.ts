@@ -284,7 +284,7 @@ const buildWatchdogRbacYaml = (
   const grant = groupPermissionsByNamespace(permissions, namespace)
     .map(([roleNamespace, rolePermissions]) => formatRoleAndBindingYaml(rolePermissions, roleNamespace, user))
     .join('---\n');
-  return `${serviceAccountManifest}# \`command: plan\` prints a narrower Role for it, limited to named objects.\n${grant}`;
+  return `${serviceAccountManifest}# The \`plan\` command prints a narrower Role for it, limited to named objects.\n${grant}`;
 };
 
 /**

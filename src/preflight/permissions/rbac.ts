@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { createFinding, type Finding, toYamlSnippet } from '../../base/findings/finding.ts';
 import { DEPLOYMENT, getApiGroup, type Permission } from '../../base/kube/objects.ts';
 import {
   formatRoleAndBindingYaml,
@@ -213,7 +213,8 @@ const buildMissingRbacFinding = (
           `Missing RBAC permissions in namespace ${namespaceName} on ${formatDeniedPermissions(namespacePermissions)}.`,
       )
       .join(' '),
-    advice: `${grants.length === 1 ? APPLY_ROLE_ADVICE : APPLY_ROLES_ADVICE}\n${grants.join('---\n')}`,
+    advice: grants.length === 1 ? APPLY_ROLE_ADVICE : APPLY_ROLES_ADVICE,
+    snippet: toYamlSnippet(grants.join('---\n')),
   });
 };
 
@@ -240,7 +241,10 @@ export const checkAutoscalerRbac = async (
     createFinding('rbac-autoscaler', {
       where: first.resource,
       message: `Deployment ${namespace}/${deployment} has an autoscaler, which could scale stable down during the rollout. Missing RBAC permissions in namespace ${namespace} on ${names}.`,
-      advice: `${APPLY_ROLE_ADVICE}\n${formatRoleAndBindingYaml(result.value, namespace, await readAuthenticatedUser(cluster, signal))}`,
+      advice: APPLY_ROLE_ADVICE,
+      snippet: toYamlSnippet(
+        formatRoleAndBindingYaml(result.value, namespace, await readAuthenticatedUser(cluster, signal)),
+      ),
     }),
   ];
 };

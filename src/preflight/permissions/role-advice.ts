@@ -2,7 +2,7 @@
 // RBAC only once.
 
 import type { RuleId } from '../../base/findings/catalog/index.ts';
-import type { Finding } from '../../base/findings/finding.ts';
+import { type Finding, toYamlSnippet } from '../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../base/kube/copied-kinds.ts';
 import type { Permission } from '../../base/kube/objects.ts';
 import {
@@ -55,10 +55,15 @@ export const mergeRbacRolesInAdvice = async (
     isDenied,
   });
   const roleFinding = rbacFindings.find(hasRoleAdvice);
-  if (roleFinding === undefined) return findings;
-  const advice = watchdogRbacYaml === null ? roleFinding.advice : `${roleFinding.advice}---\n${watchdogRbacYaml}`;
-  if (firstRbacError === undefined) return [...findings, { ...roleFinding, advice }];
-  const mergedFinding = { ...(firstRbacError.rule === roleFinding.rule ? roleFinding : firstRbacError), advice };
+  if (roleFinding?.snippet === undefined) return findings;
+  const { advice, snippet: roles } = roleFinding;
+  const snippet = watchdogRbacYaml === null ? roles : toYamlSnippet(roles.text, '---', watchdogRbacYaml);
+  if (firstRbacError === undefined) return [...findings, { ...roleFinding, snippet }];
+  const mergedFinding = {
+    ...(firstRbacError.rule === roleFinding.rule ? roleFinding : firstRbacError),
+    advice,
+    snippet,
+  };
   return findings
     .filter((finding) => !otherRbacErrors.includes(finding))
     .map((finding) => (finding === firstRbacError ? mergedFinding : finding));

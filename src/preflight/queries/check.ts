@@ -2,6 +2,7 @@
 
 import type { RuleId } from '../../base/findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import { findQueryGate, type MetricSpec } from '../../base/model/metric-spec.ts';
 import { describeQueryFlaw } from '../../base/model/query-value.ts';
 import type { BoundQuery } from '../../base/model/sample.ts';
@@ -9,7 +10,6 @@ import type { Spec } from '../../base/model/spec.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../base/util/units.ts';
 import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
-import { formatMetricLocation } from '../metrics/preset-findings.ts';
 import { planQueryMetric, type QueryContext, withCanaryNameAsPlaceholder } from './plan-queries.ts';
 import { confirmSuspectQueries } from './suspect-queries.ts';
 
@@ -17,7 +17,9 @@ import { confirmSuspectQueries } from './suspect-queries.ts';
 const EVALUATION_RULES: readonly RuleId[] = ['query-stable-zero', 'query-failures-only', 'query-nan'];
 
 const findLastBucketFinding = (findings: readonly Finding[], metric: MetricSpec): Finding | undefined =>
-  findings.find(({ rule, where }) => rule === 'histogram-max-unreachable' && where === formatMetricLocation(metric));
+  findings.find(
+    ({ rule, where }) => rule === 'histogram-max-unreachable' && where === formatMetricLocation(metric.name),
+  );
 
 const adaptQueryFindings = (
   providerFindings: readonly Finding[],
@@ -27,7 +29,7 @@ const adaptQueryFindings = (
   for (const metric of metrics) {
     const gate = findQueryGate(metric);
     if (gate === null) continue;
-    const where = formatMetricLocation(metric);
+    const where = formatMetricLocation(metric.name);
     const isRecognised = metric.kind !== 'measured';
     if (isRecognised)
       findings = findings.filter((finding) => finding.where !== where || !EVALUATION_RULES.includes(finding.rule));
@@ -35,8 +37,12 @@ const adaptQueryFindings = (
     const text = describeQueryFlaw(metric);
     if (lastBucket !== undefined && isRecognised) {
       const message = [text?.message, lastBucket.message].join(' ').trim();
-      const advice = text !== null && gate.flaw?.correction ? text.advice : lastBucket.advice;
-      findings[findings.indexOf(lastBucket)] = { ...lastBucket, message, advice, severity: 'warning' };
+      findings[findings.indexOf(lastBucket)] = {
+        ...lastBucket,
+        ...(text?.snippet && text),
+        message,
+        severity: 'warning',
+      };
     } else if (text !== null && lastBucket === undefined) {
       const rule = gate.flaw?.kind === 'cannot-fail' ? 'threshold-unreachable' : 'query-selects-by-app-name';
       findings.push(createFinding(rule, { where, ...text, severity: 'warning' }));

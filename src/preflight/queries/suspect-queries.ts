@@ -2,9 +2,9 @@
 
 import { createFinding, type Finding } from '../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../base/findings/metric-allowances.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { MeasuredSpec, MetricSpec } from '../../base/model/metric-spec.ts';
 import type { Sample } from '../../base/model/sample.ts';
-import { formatMetricLocation } from '../metrics/preset-findings.ts';
 
 /** Returns the current result of a metric's query for stable. */
 type StableSampler = (metric: MeasuredSpec) => Promise<Sample | undefined>;
@@ -27,7 +27,7 @@ const confirmSuspectQuery = async (metric: MeasuredSpec, sampleStable: StableSam
   const { suspectedMistakes = [] } = metric;
   const sample = suspectedMistakes.some(({ when }) => 'above' in when) ? await sampleStable(metric) : undefined;
   const findings = suspectedMistakes.map(async ({ severity, message, advice, when }): Promise<readonly Finding[]> => {
-    const details = { where: formatMetricLocation(metric), advice, severity, code: 'invalid-config' } as const;
+    const details = { where: formatMetricLocation(metric.name), advice, severity, code: 'invalid-config' } as const;
     if ('isEmpty' in when) {
       const probe = await sampleStable({ ...metric, query: when.isEmpty });
       if (probe?.kind !== 'no-data' || probe.why !== 'empty') return [];

@@ -4,7 +4,7 @@
 import { readObjects } from '../../base/calls/read-objects.ts';
 import { downgradeAllowedErrors } from '../../base/findings/allow.ts';
 import type { RuleId } from '../../base/findings/catalog/index.ts';
-import type { Finding } from '../../base/findings/finding.ts';
+import { type Finding, withMoreAdvice } from '../../base/findings/finding.ts';
 import { toSentence } from '../../base/findings/sentence.ts';
 import { asBuiltInKind } from '../../base/kube/built-in.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../base/kube/managed.ts';
@@ -101,7 +101,7 @@ const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps
     limits.push(
       `With \`replicas\` and ${podCount === 1 ? 'one pod' : `${podCount} pods`}, also set ${suggestReplicaWeights(podCount)}.`,
     );
-  return limits.length === 0 ? finding : { ...finding, advice: [toSentence(finding.advice), ...limits].join(' ') };
+  return limits.length === 0 ? finding : withMoreAdvice(finding, limits.join(' '));
 };
 
 const countStableReplicas = (discoveryCache: ObjectCache, namespace: string, name: string): number => {

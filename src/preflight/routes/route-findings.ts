@@ -1,6 +1,12 @@
 // Explains why route discovery found no route, or more than one.
 
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import {
+  type Advice,
+  createFinding,
+  type Finding,
+  toYamlSnippet,
+  withMoreAdvice,
+} from '../../base/findings/finding.ts';
 import { toSentence } from '../../base/findings/sentence.ts';
 import { canRouteAcrossNamespaces } from '../../base/kube/cross-namespace.ts';
 import { createListRef, toCacheKey } from '../../base/kube/refs.ts';
@@ -18,11 +24,8 @@ import {
  * Adds the advice to name the route, which skips route discovery. Discovery can fail on a kind that the user does not
  * even use, such as a CRD whose conversion webhook is gone.
  */
-export const withSkipDiscoveryAdvice = (discoveryFinding: Finding): Finding => {
-  const { advice } = discoveryFinding;
-  const skipAdvice = 'To skip discovery of other kinds, set `route: KIND/NAME`.';
-  return { ...discoveryFinding, advice: advice === null ? skipAdvice : `${advice} ${skipAdvice}` };
-};
+export const withSkipDiscoveryAdvice = (discoveryFinding: Finding): Finding =>
+  withMoreAdvice(discoveryFinding, 'To skip discovery of other kinds, set `route: KIND/NAME`.');
 
 export const buildUnlistedKindsFinding = (unlisted: string): Finding =>
   createFinding('route-kinds-unlisted', {
@@ -45,14 +48,14 @@ export const buildAmbiguousRouteFinding = (
   return createFinding('route-ambiguous', {
     where: 'route',
     message: `Several routes point to Service ${service.name}: ${names}.${duplicatesText}${prefixAdvice}${unlistedNote}`,
-    advice: formatRouteInputAdvice(candidates),
+    ...formatRouteInputAdvice(candidates),
   });
 };
 
 const formatRouteName = ({ routePrefix, ref }: RouteCandidate): string => `${routePrefix}/${ref.name}`;
 
 /** Suggests a `route` input to paste. There is one block per router, because a rollout uses a single router. */
-const formatRouteInputAdvice = (candidates: readonly RouteCandidate[]): string => {
+const formatRouteInputAdvice = (candidates: readonly RouteCandidate[]): Advice => {
   const routers = [...new Set(candidates.map(({ router }) => router))];
   const blocks = routers.map((router) => {
     const lines = candidates
@@ -60,9 +63,8 @@ const formatRouteInputAdvice = (candidates: readonly RouteCandidate[]): string =
       .map((candidate) => `  ${formatRouteName(candidate)}`);
     return `route: |\n${lines.join('\n')}`;
   });
-  return routers.length === 1
-    ? `List the routes to split:\n${blocks.join('\n')}`
-    : `List the routes to split, all from the same router:\n${blocks.join('\n# or\n')}`;
+  const advice = `List the routes to split${routers.length === 1 ? '' : ', all from the same router'}:`;
+  return { advice, snippet: toYamlSnippet(blocks.join('\n# or\n')) };
 };
 
 const listUnsupportedControllerHints = (candidates: readonly RouteCandidate[]) =>
@@ -129,7 +131,8 @@ export const buildNoRouteFinding = async (
     return createFinding('route-none-found', {
       where: 'route',
       message,
-      advice: `List the routes to split:\nroute: |\n${otherNamespaceRoutes.map((line) => `  ${line}`).join('\n')}`,
+      advice: 'List the routes to split:',
+      snippet: toYamlSnippet('route: |', ...otherNamespaceRoutes.map((line) => `  ${line}`)),
     });
   }
   const clauses = [`No route points to Service ${service.name}.`];

@@ -5,6 +5,7 @@ import { parseDeployment } from '../../base/kube/deployment.ts';
 import { DEPLOYMENT, type ObjectCache, POD } from '../../base/kube/objects.ts';
 import { createListRef } from '../../base/kube/refs.ts';
 import { getServiceSelector, type Labels, matchesLabelSelector } from '../../base/kube/selecting.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../base/model/placeholders.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -12,7 +13,6 @@ import type { Target } from '../../base/model/target.ts';
 import { ALL_TRAFFIC } from '../../base/util/units.ts';
 import { findVersionDeployment, getServiceRef } from '../../core/workloads/pods.ts';
 import { getPodLabelsByVersion } from '../../core/workloads/policies.ts';
-import { formatMetricLocation } from '../metrics/preset-findings.ts';
 
 /**
  * Returns the spec with `route: selector`, and notes that choice, if discovery found no route and a blue-green release
@@ -86,7 +86,7 @@ export const checkSelectorSwitchInputs = (
     if (metric.metricEndpoint !== undefined || !isMetricSelectedByService(metric)) continue;
     const message = `For the canary, \`{{service}}\` is ${canaryService}, but users reach it through Service ${service}. A proxy's metrics would have no canary data.`;
     const advice = 'Select by `{{pods}}` or `{{deployment}}`.';
-    report('selector-metric-by-service', { where: formatMetricLocation(metric), message, advice });
+    report('selector-metric-by-service', { where: formatMetricLocation(metric.name), message, advice });
   }
   if (policy.onFailure === 'hold') {
     const message =

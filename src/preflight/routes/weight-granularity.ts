@@ -2,6 +2,7 @@
 
 import { isListedInAllowInput } from '../../base/findings/allow.ts';
 import type { ReportFinding } from '../../base/findings/finding.ts';
+import { withoutFullStop } from '../../base/findings/sentence.ts';
 import { type KubeObject, ObjectCache } from '../../base/kube/objects.ts';
 import { type ObjectRef, toCacheKey } from '../../base/kube/refs.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -36,7 +37,7 @@ const reportTooFineWeights = (
   isFineWeightAllowed: boolean,
   report: ReportFinding,
 ): void => {
-  const reason = explanation.replace(/\.$/, '');
+  const reason = withoutFullStop(explanation);
   if (isFineWeightAllowed) {
     const message = `Keeping ${fineWeights.map(formatWeight).join(', ')}: ${reason}.`;
     report('weight-granularity', { where: 'weights', message, allow: allowEntry, severity: 'error' });

@@ -2,6 +2,7 @@
 
 import { readObjects } from '../../base/calls/read-objects.ts';
 import type { Finding } from '../../base/findings/finding.ts';
+import { withoutFullStop } from '../../base/findings/sentence.ts';
 import type { ObjectCache } from '../../base/kube/objects.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -80,7 +81,7 @@ export const readNamespaceUntilTransientErrorsClear = async (
     const transientError = findTransientError(discovery.cache, workload, request);
     const now = clock.now();
     if (transientError === null || now >= deadline) return discovery;
-    const text = `${transientError.message.replace(/\.$/, '')}. Waiting up to ${waitMs / 1000}s`;
+    const text = `${withoutFullStop(transientError.message)}. Waiting up to ${waitMs / 1000}s`;
     if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
     await clock.sleepUntil(now + DISCOVERY_POLL_MS, signal).catch(() => undefined);
     discovery = await readNamespace();

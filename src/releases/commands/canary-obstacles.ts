@@ -1,8 +1,7 @@
 // Tells the errors that only rule out a canary from those that rule out the release.
-import { getNextStepForReason } from '../../base/findings/advice-by-reason.ts';
+import { getFindingAdvice } from '../../base/findings/advice-by-reason.ts';
 import type { RuleId } from '../../base/findings/catalog/index.ts';
-import { createFinding, type Finding, hasErrors } from '../../base/findings/finding.ts';
-import { toSentence } from '../../base/findings/sentence.ts';
+import { createFinding, type Finding, hasErrors, withMoreAdvice } from '../../base/findings/finding.ts';
 import { computePodResources } from '../../base/kube/pod-resources.ts';
 import { getPodSpec } from '../../base/kube/pods.ts';
 import { getWorkloadPodTemplate } from '../../base/kube/workloads.ts';
@@ -65,19 +64,14 @@ export const mayGoWithoutCanary = ({ command, skipsAnalysis, steps, policy }: Sp
   return command === 'rollback' && policy.analysis !== 'required' && !steps.some(({ needsApproval }) => needsApproval);
 };
 
-/**
- * These are the scheduler's and the quota's words for a full cluster (kubernetes, pkg/scheduler/framework/plugins, and
- * apiserver, pkg/admission/plugin/resourcequota). Any other cause would keep stable's new pods from starting too.
- */
-const NO_ROOM_ERROR = /Insufficient |Too many pods|anti-affinity|exceeded quota/;
-
 /** Returns an error if the cluster had no room for the canary's pods. A rolling update needs far fewer. */
 export const findLackOfRoom = (outcome: RunOutcome): Finding | null => {
   if (outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return null;
   const { reason, plan } = outcome.rollout;
-  if (reason?.code !== 'canary-not-ready' || !reason.isClusterFault || !NO_ROOM_ERROR.test(reason.text)) return null;
+  if (reason?.shortage === undefined) return null;
+  const rule = reason.shortage === 'quota' ? 'quota-exceeded' : 'node-capacity';
   const where = `Deployment ${plan.target.canaryDeployment}`;
-  return createFinding('node-capacity', { where, message: reason.text, severity: 'error', code: reason.code });
+  return createFinding(rule, { where, message: reason.text, severity: 'error', code: reason.code });
 };
 
 export const isLackOfRoom = ({ rule, severity }: Finding): boolean =>
@@ -94,22 +88,19 @@ export const needsMoreRoom = ({ stable, stableAfterRelease }: PlannedCanary, err
       ([name, amount]) => amount > (computePodResources(oldSpec)[kind].get(name) ?? 0),
     );
   // The scheduler ignores limits.
-  const isQuota = error.rule === 'quota-exceeded' || error.message.includes('exceeded quota');
   return (
     hasGrown('requests') ||
-    (isQuota && hasGrown('limits')) ||
+    (error.rule === 'quota-exceeded' && hasGrown('limits')) ||
     serializePlacement(oldSpec) !== serializePlacement(newSpec)
   );
 };
 
-/** Adds the way out to the first error. It precedes a snippet, which must end the advice. */
+/** Adds the way out to the first error. */
 export const withSkipAnalysisAdvice = (findings: readonly Finding[], { command, policy }: Spec): readonly Finding[] => {
   const error = findings.find(({ severity }) => severity === 'error');
-  if (error === undefined || error.advice?.includes('skip-analysis')) return findings;
-  const inputs =
-    policy.until?.kind === 'promotion' ? '`until: verdict` and `skip-analysis: true`' : '`skip-analysis: true`';
+  if (error === undefined) return findings;
+  const inputs = policy.until?.kind === 'promotion' ? '`until: verdict` and `skip-analysis`' : '`skip-analysis`';
   const wayOut = `To ${command === 'rollback' ? 'roll back' : 'release'} without a canary, set ${inputs}.`;
-  const own = error.advice ?? getNextStepForReason(error.code) ?? '';
-  const advice = own === '' || own.includes('\n') ? `${wayOut} ${own}`.trim() : `${toSentence(own)} ${wayOut}`;
-  return findings.map((finding) => (finding === error ? { ...finding, advice } : finding));
+  const advised = withMoreAdvice({ ...error, advice: getFindingAdvice(error) }, wayOut);
+  return findings.map((finding) => (finding === error ? advised : finding));
 };

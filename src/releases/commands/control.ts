@@ -175,7 +175,8 @@ const rejectCommand = (
 
 const formatNoRolloutMessage = ({ target, name }: CommandContext): string => {
   const state = `No rollout of ${target.namespace}/${target.deployment} is in progress`;
-  const advice = 'Check the name and the namespace. If the release is already promoted, `command: rollback` undoes it';
+  const advice =
+    'Check the name and the namespace. If the release is already promoted, the `rollback` command undoes it';
   return name === 'abort' ? `${state}. ${advice}` : state;
 };
 
@@ -188,7 +189,7 @@ const findReasonCommandCannotBeForwarded = (commandContext: CommandContext, roll
   const rejectionReason = explainRolloutOfAnotherRun(commandContext, rollout) ?? sender.explainRejection(rollout);
   if (rejectionReason !== null) return rejectionReason;
   if (input.spec.until === null) return null;
-  return 'another run controls the rollout, and `until` applies only to the job that controls it';
+  return 'another run controls the rollout, and `until` applies only to the run that controls it';
 };
 
 /** Returns the reason why this job cannot take over the rollout and carry out its command, or null if it can. */
@@ -201,10 +202,11 @@ const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Ro
     (isRepeat ? null : findUntilGateProblem(input.spec.until, rollout));
   if (rejectionReason !== null) return rejectionReason;
   if (getFailedCanaryExpiry(rollout) !== null && name !== 'abort')
-    return 'the canary failed and is kept for debugging. Re-run the release job to retry, or run `command: abort` to delete it';
+    return 'the canary failed and is kept for debugging. Run the release again to retry, or run the `abort` command to delete it';
   if (name === 'resume' || name === 'promote') {
     const missingInputs = findMemberProblem(input, rollout, describeInputsMissingForTakeover);
-    if (missingInputs !== null) return `no run controls this rollout, so this job must take over, and ${missingInputs}`;
+    if (missingInputs !== null)
+      return `no other run controls this rollout, so this one must take over, and ${missingInputs}`;
   }
   // A rollback that halted is retried by sending `abort` again.
   if (isRepeat || isAbortOfHaltedRollback(rollout, name)) return null;

@@ -83,7 +83,7 @@ const logTagResolution = ({ log, clock }: TagInput, text: string): void =>
 const buildRejectedResult = (input: TagInput, findings: readonly Finding[]): JobResult => {
   const subject = buildReleaseSubject(input);
   if (!input.cancelSignal.aborted) return toJobResult(rejectWithFindings(findings, subject));
-  const text = 'The workflow run was cancelled before the canary was created';
+  const text = 'The run was cancelled before the canary was created';
   return toJobResult(toRejectedOutcome('cancelled', text, subject));
 };
 
@@ -148,7 +148,7 @@ const planStableDigestPin = async (
 const buildUnresolvedTagFinding = ({ image, containers }: MovingTag): Finding =>
   createFinding('image-mutable-tag', {
     where: 'image',
-    message: `A plan does not resolve ${image}, and shows a digest of zeros. \`command: run\` releases the digest that the tag points to then.${containers.every(isContainerPinnedToDigest) ? '' : ' It first pins stable to its running digest, with a rolling update.'}`,
+    message: `A plan does not resolve ${image}, and shows a digest of zeros. The \`run\` command releases the digest that the tag points to then.${containers.every(isContainerPinnedToDigest) ? '' : ' It first pins stable to its running digest, with a rolling update.'}`,
   });
 
 const resolveMovingTag = async (
@@ -275,7 +275,7 @@ const pinStableImagesAndWaitForUpdate = async (
   return createFinding('image-stable-not-pinned', {
     where: formatObjectRef(ref),
     message: `${formatObjectRef(ref)} was pinned to the digest it runs, but its rolling update did not finish within ${formatDuration(timeoutMs)}. The new build was not released.`,
-    advice: `Check \`kubectl -n ${ref.namespace} rollout status deployment/${ref.name}\`, then re-run the job.`,
+    advice: `Check \`kubectl -n ${ref.namespace} rollout status deployment/${ref.name}\`, then run again.`,
   });
 };
 
@@ -312,11 +312,7 @@ export const pinStableToRunningDigest = async (
   if (lockResult.rollout !== null) {
     await releaseLock(input, 'keep');
     return toJobResult(
-      toRejectedOutcome(
-        'lock-held',
-        'Another rollout started in the meantime. Re-run the job',
-        buildReleaseSubject(input),
-      ),
+      toRejectedOutcome('lock-held', 'Another rollout started in the meantime. Run again', buildReleaseSubject(input)),
     );
   }
   const failure = await runWhileHoldingLease(input, () => pinStableImagesAndWaitForUpdate(input, pendingPins, stable));

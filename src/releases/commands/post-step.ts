@@ -43,6 +43,6 @@ const shouldKeepCanaryOnCancel = ({ plan, phase, promotion }: Rollout): boolean 
 
 const choosePostStepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
   if (isTerminalPhase(saved.phase)) return { declineReason: 'The main step left the rollout paused or halted' };
-  const why: Reason = { code: 'cancelled', text: 'The workflow run ended before the rollout finished', metric: null };
+  const why: Reason = { code: 'cancelled', text: 'The run ended before the rollout finished', metric: null };
   return { stopReason: shouldKeepCanaryOnCancel(saved) ? null : why };
 };

@@ -103,8 +103,8 @@ const explainRollbackRejection = (rollout: Rollout): string =>
   rollout.promotion.committedAt === null ||
   (rollout.phase === 'halted' && canUndoPromotion(rollout)) ||
   isAtUntilGate(rollout)
-    ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
-    : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
+    ? 'A rollout is in progress. Run the `abort` command to return to the previous version'
+    : 'A promotion is in progress. Wait for its run or finish it with the `promote` command, then roll back';
 
 const buildFinalResult = (outcome: RunOutcome): RecoveryResult => ({ kind: 'ended', result: toJobResult(outcome) });
 
@@ -127,8 +127,8 @@ const tryRecoverOpenRollout = async (
     if (state.lock !== null) return buildFinalResult(buildLockHeldRejection(state.lock, subject));
     const text =
       openRollout !== null && getFailedCanaryExpiry(openRollout) !== null
-        ? 'A failed canary is kept for debugging. `command: abort` or the next release deletes it'
-        : 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
+        ? 'A failed canary is kept for debugging. The `abort` command or the next release deletes it'
+        : 'An earlier rollout is unfinished. The `run` command resumes or rolls it back first';
     return buildFinalResult(toRejectedOutcome('lock-held', text, subject));
   }
 
@@ -176,7 +176,7 @@ const toOwnResult = ({ spec, cancelSignal }: RecoveryInput, result: JobResult, s
   if (!endsAtVerdict(spec) || outcome.kind !== 'finished') return result;
   const { phase } = outcome.rollout;
   if (phase !== 'promoted' && phase !== 'left') return result;
-  const text = `An earlier rollout ${phase === 'left' ? 'is paused' : 'was promoted'}, and this version was not tested. Run the job again`;
+  const text = `An earlier rollout ${phase === 'left' ? 'is paused' : 'was promoted'}, and this version was not tested. Run again`;
   return toJobResult(toRejectedOutcome(cancelSignal.aborted ? 'cancelled' : 'lock-held', text, subject));
 };
 

@@ -95,7 +95,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
     runDeploymentPreflight(checkInput, namespace),
   );
   if (input.cancelSignal.aborted) {
-    const text = 'The workflow run was cancelled before anything was changed';
+    const text = 'The run was cancelled before anything was changed';
     return toJobResult(toRejectedOutcome('cancelled', text, subject));
   }
   // If another run started a rollout meanwhile, the pre-flight checks may have seen its objects and reached a wrong
@@ -253,7 +253,7 @@ const acquireReleaseLock = async (
     // Another run started a rollout and died or halted during this run's checks. This run must not use that rollout's
     // plan or ownership annotations.
     await input.store.release(true, AbortSignal.timeout(20_000));
-    const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
+    const text = 'Another rollout started in the meantime and is unfinished. Run again to finish it first';
     return { kind: 'rejected', rejection: toRejectedOutcome('lock-held', text, subject) };
   }
   if (turn !== null && !(await areRelatedRolloutsUnchanged(input, turn))) {

@@ -40,7 +40,7 @@ const checkAnalysisIsPossible = (input: ReleaseInput, preflight: ReleasePrefligh
       where: `Deployment ${name}`,
       code: 'deployment-not-found',
       message: `\`require-analysis\` is set, but Deployment ${name} has no stable to compare a canary with.`,
-      advice: 'Check `deployment`, `namespace` and the cluster. For its first release, set `skip-analysis: true`.',
+      advice: 'Check `deployment`, `namespace` and the cluster. For its first release, set `skip-analysis`.',
     });
   }
   for (const { plan } of preflight.kind === 'ready' ? preflight.members : []) {
@@ -49,8 +49,7 @@ const checkAnalysisIsPossible = (input: ReleaseInput, preflight: ReleasePrefligh
     report('analysis-required', {
       where: `Deployment ${plan.target.deployment}`,
       message: `\`require-analysis\` is set, but ${plan.target.deployment} would not be analysed, because ${NOT_ANALYSED_TEXTS[cause]}.`,
-      advice:
-        'Give `metrics` an entry that can stop the canary. To release without analysis, set `skip-analysis: true`.',
+      advice: 'Give `metrics` an entry that can stop the canary. To release without analysis, set `skip-analysis`.',
     });
   }
 };

@@ -40,9 +40,7 @@ export const rejectIfNewerRunExists = (
 /** Returns a warning if an older workflow run is being released on purpose. */
 export const buildOlderRunWarning = (input: IncomingRun, otherRun: RunAttempt): Finding | null => {
   const finding = checkRunOrder(input, otherRun);
-  return finding?.severity === 'warning'
-    ? { ...finding, message: finding.message.replace(/^./, (firstLetter) => firstLetter.toUpperCase()) }
-    : null;
+  return finding?.severity === 'warning' ? finding : null;
 };
 
 /**

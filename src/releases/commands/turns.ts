@@ -140,7 +140,7 @@ export const waitForRelatedRollouts = async (
     if (cancelSignal.aborted || remainingMs <= 0) {
       if (isLive) return problem(`${subject} is still running`);
       return problem(
-        `${subject} is unfinished. Finish it, or end it with \`command: abort\` and \`deployment: ${name}\``,
+        `${subject} is unfinished. Finish it, or end it with the \`abort\` command for Deployment ${name}`,
       );
     }
     if (loggedAt === null || now - loggedAt >= HEARTBEAT_INTERVAL_MS) {

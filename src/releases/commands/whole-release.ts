@@ -9,7 +9,10 @@ import {
   formatNoteLine,
   formatWarningText,
   reportTo,
+  type Snippet,
+  toStoredWarning,
 } from '../../base/findings/finding.ts';
+import { withoutFullStop } from '../../base/findings/sentence.ts';
 import { isUpdateUnfinished, parseDeployment } from '../../base/kube/deployment.ts';
 import { DEPLOYMENT, NAMESPACE } from '../../base/kube/objects.ts';
 import { formatRoleYaml } from '../../base/kube/rbac.ts';
@@ -158,7 +161,7 @@ export const createNamespaceIfRequested = async (
 };
 
 export const explainWhyNoCanary = ({ planned: { plan, canaries }, obstacle }: DirectReleasePlan): string => {
-  if (obstacle !== undefined) return `No canary can be placed. ${obstacle.message.split(/\.(?: |$)/)[0]}`;
+  if (obstacle !== undefined) return `No canary can be placed. ${withoutFullStop(obstacle.message)}`;
   if (plan.isFirst) return 'This is the first release, so there is no stable to compare a canary with';
   if (canaries.length > 0) return 'Stable already had this version, so there is nothing for a canary to test';
   return "Stable's pods do not change, so there is nothing for a canary to test";
@@ -235,10 +238,9 @@ export const runReleaseWithoutCanary = async (
   }
 
   const report = reportTo(findings);
-  const reportLeftOver = (note: string): void => {
-    const [message = '', ...command] = note.split('\n');
-    report('application-left-over', { where: planned.plan.via, message, advice: command.join('\n') || null });
-    logWarning(note);
+  const reportLeftOver = (message: string, snippet?: Snippet): void => {
+    report('application-left-over', { where: planned.plan.via, message, ...(snippet && { snippet }) });
+    logWarning(toStoredWarning(message, snippet));
   };
   const failure = await runWhileHoldingLease(input, (checkLockLoss) =>
     applyWithoutCanary(context, {

@@ -130,7 +130,7 @@ const bringsNoNewVersion = async (
   });
 };
 
-export const RESUME_ROLLBACK_ADVICE = 'To resume it and complete the rollback, set `skip-analysis: true`.';
+export const RESUME_ROLLBACK_ADVICE = 'To resume it and complete the rollback, set `skip-analysis`.';
 
 /** Lists the named Deployments that were paused before a rollback had replaced their pods. */
 export const listPausedRollbacks = ({ plan, namedDeployments }: WholeReleasePlan): readonly ObjectRef[] =>

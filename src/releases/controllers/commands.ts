@@ -90,7 +90,7 @@ const explainCommandRejection = (
   if (rejectionReason !== null) return rejectionReason;
   const isResumingUnfollowedRelease = name === 'resume' && release.note.lastWatchedAt !== null;
   if (isResumingUnfollowedRelease && findMissingMetricInputs(input.provider, release.note.metrics) !== null)
-    return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
+    return 'no other run is following this release, so this one must take over, and its metrics need a provider such as `prometheus`';
   // If no job is monitoring the Flagger or Argo Rollouts release, `resume` is accepted even though nothing is paused.
   // Its only effect is that this job starts monitoring the release.
   if (isResumingUnfollowedRelease && getControllerStatus(release).wait === null) return null;

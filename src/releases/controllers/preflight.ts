@@ -83,7 +83,7 @@ const checkControllerCompatibility = (
   const isPausedByUser = isPaused && !isPausedByAction;
   if (isPausedByUser && !podTemplateMatchesRevision(templateWorkload, { images, annotationValue: null })) {
     const message = `${where} is paused or suspended, so nothing would be released`;
-    report('controller-paused', { where, message, advice: 'Resume it, then re-run the job' });
+    report('controller-paused', { where, message, advice: 'Resume it, then run again' });
   }
 };
 

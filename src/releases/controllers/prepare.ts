@@ -2,6 +2,7 @@ import { createFinding, type Finding, type ReportFinding, reportTo } from '../..
 import { DEPLOYMENT, type Permission } from '../../base/kube/objects.ts';
 import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { ReleaseNote } from '../../base/model/controller-note.ts';
+import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { MetricSpec } from '../../base/model/metric-spec.ts';
 import { canQuerySeparateVersions, findPlaceholders } from '../../base/model/placeholders.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -70,7 +71,11 @@ const checkMetricSeparatesVersions = (
   const selectsByName = findPlaceholders(query).some(({ name }) => name === 'deployment' || name === 'service');
   if (!selectsByName || canQuerySeparateVersions(query, target)) return;
   const message = `The query would count canary and stable together, because they share that name under ${formatObjectRef(snapshot.ref)}`;
-  report('controller-query-selector', { where: `metric "${metric.name}"`, message, advice: 'Select by `{{pods}}`' });
+  report('controller-query-selector', {
+    where: formatMetricLocation(metric.name),
+    message,
+    advice: 'Select by `{{pods}}`',
+  });
 };
 
 /**

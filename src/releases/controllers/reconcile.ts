@@ -66,7 +66,7 @@ const STUCK_GRACE_MS: Ms = 15_000;
 /** If only details change, progress reports such as the pull request comment are updated at most this often. */
 const DETAIL_REPORT_INTERVAL_MS: Ms = 60_000;
 
-const CANCELLED_REASON = createOutcomeReason('cancelled', 'The workflow run was cancelled');
+const CANCELLED_REASON = createOutcomeReason('cancelled', 'The run was cancelled');
 
 /** Samples the metrics that are due, for the pods in `snapshot`. */
 const sampleReleaseMetrics = async (
@@ -133,15 +133,15 @@ const findReasonToStopFollowing = (
   { until, endsAt, onCancel }: WatchLimits,
 ): string | null => {
   const { phase, stepIndex } = getControllerStatus(release);
-  if (input.cancelSignal.aborted && onCancel === 'keep') return 'The workflow run was cancelled';
-  if (input.clock.now() >= endsAt) return 'The job reached its `timeout`';
+  if (input.cancelSignal.aborted && onCancel === 'keep') return 'The run was cancelled';
+  if (input.clock.now() >= endsAt) return 'The run reached its `timeout`';
   // After `abort` or `promote`, the job does not stop at `until`. It must keep resending the abort until the controller
   // acts, or undo the spec change made by `promote` when the release ends.
   if (until === null || release.rollout.phase === 'rolling-back' || release.rollout.control.skipsSteps) return null;
   const weight = release.rollout.plan.steps[stepIndex]?.weight ?? -1;
   const isUntilReached = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);
   if (!isUntilReached) return null;
-  return `The job ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`;
+  return `The run ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`;
 };
 
 /**
@@ -154,7 +154,7 @@ export const findHaltReason = (release: TrackedRelease, unchangedMs: Ms): Reason
   if (release.abortDeniedMessage !== undefined)
     return createOutcomeReason(
       'forbidden',
-      `The release continues, because the job lacks RBAC permissions to abort it: ${release.abortDeniedMessage}`,
+      `The release continues, because the run lacks RBAC permissions to abort it: ${release.abortDeniedMessage}`,
     );
   if (phase === 'stuck' && unchangedMs >= STUCK_GRACE_MS) return reason;
   if (wait !== null || unchangedMs < note.timings.readyTimeoutMs + 2 * snapshot.controller.minPollIntervalMs(snapshot))
@@ -256,7 +256,7 @@ export const withWarningsAboutUnverifiedPromotion = (release: TrackedRelease): T
 /** Formats the controller's status, with the action's own metrics while it analyses them. */
 const formatHeartbeat = (rollout: Rollout, now: Ms, endsAt: Ms): string => {
   const metrics = rollout.phase === 'progressing' ? describeAllMetrics(rollout, now) : '';
-  const status = `${describeControllerStatus(rollout)}. This job follows it for up to ${formatDuration(endsAt - now)} more`;
+  const status = `${describeControllerStatus(rollout)}. This run follows it for up to ${formatDuration(endsAt - now)} more`;
   return metrics === '' ? status : `${status}. ${metrics}`;
 };
 

@@ -57,7 +57,7 @@ export const runControllerRelease = async (
   const issues = listUnsupportedInputIssues(spec, initialSnapshot);
   if (issues.length > 0) return toJobResult(rejectInvalidConfig(issues));
   if (spec.command === 'rollback') {
-    const text = `${initialSnapshot.controller.title} manages this workload (${formatObjectRef(initialSnapshot.ref)}). To roll back, use \`command: run\` with the previous image`;
+    const text = `${initialSnapshot.controller.title} manages this workload (${formatObjectRef(initialSnapshot.ref)}). To roll back, use the \`run\` command with the previous image`;
     return toJobResult(toRejectedOutcome('command-refused', text, subject));
   }
   logForController(
@@ -66,9 +66,7 @@ export const runControllerRelease = async (
   );
   const preflightResult = await runPreflightAfterControllerCatchesUp(input, initialSnapshot);
   if (input.cancelSignal.aborted)
-    return toJobResult(
-      toRejectedOutcome('cancelled', 'The workflow run was cancelled before anything was changed', subject),
-    );
+    return toJobResult(toRejectedOutcome('cancelled', 'The run was cancelled before anything was changed', subject));
   if (preflightResult.kind === 'rejected') return toJobResult(rejectWithFindings(preflightResult.findings, subject));
   if (preflightResult.kind === 'unchanged')
     return toJobResult(buildUnchangedOutcome(spec, subject, preflightResult.left));

@@ -100,7 +100,7 @@ const waitUntilReleaseCanStart = async (
   return problem(
     createFinding('controller-start-cancelled', {
       where,
-      message: 'The workflow run was cancelled before anything was changed',
+      message: 'The run was cancelled before anything was changed',
     }),
   );
 };

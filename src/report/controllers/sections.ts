@@ -9,7 +9,7 @@ import type { Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { describeWaysToSendCommand, isShellSafeResourceName } from '../commands.ts';
+import { type CliName, describeWaysToSendCommand, isShellSafeResourceName } from '../commands.ts';
 import { renderMetricDetails } from '../details.ts';
 import { buildReportSection, type ReportSection } from '../document.ts';
 import { describeUserImpact } from '../harm.ts';
@@ -87,7 +87,7 @@ const describeExternalControllerRelease = (
       return describeExternalControllerRollback(rollout, title);
     case 'left':
       return [
-        inlineText`A job with ${inlineCode('command: sweep')} updates this report. A job with ${inlineCode('command: resume')} follows the release again.`,
+        inlineText`The ${inlineCode('sweep')} command updates this report. The ${inlineCode('resume')} command follows the release again.`,
       ];
     case 'halted':
       return [
@@ -130,13 +130,17 @@ const describeUnmonitoredPeriod = (
 /**
  * Renders the report footer with the commands, such as `abort`, that Flagger or Argo Rollouts would currently accept.
  */
-const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedController): string | null => {
+const renderControllerCommandsHint = (
+  rollout: Rollout,
+  { object }: PlannedController,
+  cliName: CliName,
+): string | null => {
   const [firstCommand, ...otherCommands] =
     rollout.phase === 'rolling-back' ? [] : (rollout.controllerState?.availableCommands ?? []).toReversed();
   if (firstCommand === undefined) return null;
   const { rolloutId } = rollout.plan.target;
   const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${getApiGroup(object)} ${object.name} --overwrite canary-rollout.github.io/command=${firstCommand}@${rolloutId}`;
-  const parts = [inlineText`Commands: ${describeWaysToSendCommand(rollout, firstCommand)}`];
+  const parts = [inlineText`Commands: ${describeWaysToSendCommand(rollout, firstCommand, cliName)}`];
   if (otherCommands.length > 0) parts.push(inlineText`also ${joinInline(otherCommands.map(inlineCode), ', ')}`);
   if ([object.namespace, object.name, rolloutId].every(isShellSafeResourceName)) {
     const when = rollout.record.finishedAt === null ? '' : ', at the next sweep';
@@ -165,6 +169,7 @@ export const buildExternalControllerReportSections = (
   rollout: Rollout,
   controller: PlannedController,
   now: Ms,
+  cliName: CliName,
 ): readonly (ReportSection | null)[] => {
   const lines = [
     ...describeExternalControllerRelease(rollout, controller),
@@ -183,7 +188,7 @@ export const buildExternalControllerReportSections = (
     buildReportSection(null, [
       hasSteps ? renderStepTable(displayedRollout, now) : null,
       renderControllerChecksTable(rollout.controllerState?.status.checks ?? [], controller.title),
-      renderControllerCommandsHint(rollout, controller),
+      renderControllerCommandsHint(rollout, controller, cliName),
     ]),
   ];
 };

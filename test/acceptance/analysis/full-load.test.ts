@@ -49,7 +49,7 @@ test('promotes a good release if an incident begins with the full load', async (
 
   expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({
     status: 'promoted',
-    warnings: expect.arrayContaining([expect.stringContaining('`command: rollback`')]),
+    warnings: expect.arrayContaining([expect.stringContaining('`rollback`')]),
   });
 });
 

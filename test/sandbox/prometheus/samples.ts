@@ -73,4 +73,4 @@ export const listPointsInRange = (
 ): (readonly [number, number])[] =>
   points
     .slice(points.findLastIndex(([at]) => at <= fromMs) + 1)
-    .flatMap(([at, value]) => (at <= toMs && value !== null ? [[at, value] as const] : []));
+    .filter((point): point is readonly [number, number] => point[0] <= toMs && point[1] !== null);

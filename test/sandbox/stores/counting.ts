@@ -49,7 +49,8 @@ export interface MockProviderApi {
   error(message: string): unknown;
 }
 
-export const getDeploymentFromPodName = (pod: string): string => pod.split('-').slice(0, -2).join('-');
+export const getDeploymentFromPodName = (pod: string): string =>
+  pod.slice(0, pod.lastIndexOf('-', pod.lastIndexOf('-') - 1));
 
 const buildPodFilter = ({ text, isLoose }: BucketQuery): ((pod: string) => boolean) => {
   const source = /\^?\(+checkout[^'"/]*\{5\}\)\$?|checkout[\w-]*(?:\[a-z0-9\]){5}/.exec(text)?.[0];

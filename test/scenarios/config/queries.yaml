@@ -210,7 +210,7 @@ metric-of-flagger:
           sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.*"}[{{window}}]))
             / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) * 100
   rules: [invalid-metric]
-  shows: ["min: 99%", "`command: migrate`"]
+  shows: ["min: 99%", "`migrate`"]
 offset-by-the-interval-of-a-panel:
   scenario: a query with Grafana's `$__interval` as its offset is rejected, and the error says to remove the offset
   source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/3045

@@ -17,9 +17,9 @@ const parseConfig = (inputs: Readonly<Record<string, string>>, text?: string): C
 
 const expectOneSnippet = (result: ConfigResult): string => {
   const errors = listConfigErrors(result);
-  expect(errors).toMatchObject([{ rule: 'invalid-metric', message: expect.stringContaining('`command: migrate`') }]);
+  expect(errors).toMatchObject([{ rule: 'invalid-metric', message: expect.stringContaining('`migrate`') }]);
   expect(result.warnings).toEqual([]);
-  return errors[0]?.advice ?? '';
+  return errors[0]?.snippet?.text ?? '';
 };
 
 const toYaml = (...documents: readonly unknown[]): string => documents.map((value) => stringify(value)).join('---\n');
@@ -170,7 +170,7 @@ test('the other entries of a list keep their own errors, and are not in the YAML
   const errors = listConfigErrors(parseConfig({ metrics: toYaml([...BUILT_INS, { preset: 'lgos' }]) }));
 
   expect(errors.map(({ position }) => position.path)).toEqual(['metrics[0]', 'metrics[2].preset']);
-  expect(parse(errors[0]?.advice ?? '')).toEqual([PRESET]);
+  expect(parse(errors[0]?.snippet?.text ?? '')).toEqual([PRESET]);
 });
 
 test('a release of several Deployments gets one error', () => {

@@ -9,6 +9,7 @@ import { buildThreeStepPlan } from '../core/rollout/plan.ts';
 const renderHaltedAdvice = (changes: RolloutChanges): string =>
   renderHaltedRolloutAdvice(
     updateRollout(createInitialRollout(buildThreeStepPlan({ target: knativeTarget }), 0), { phase: 'halted' }, changes),
+    undefined,
   ).join('\n');
 
 describe('the report of a halted Knative rollout', () => {

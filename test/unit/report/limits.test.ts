@@ -62,7 +62,8 @@ describe('size limits of reports', () => {
       code: 'forbidden',
       message: 'y',
       where: 'z',
-      advice: 'a\nb',
+      advice: null,
+      snippet: { language: 'yaml', text: 'a\nb' },
     } as const;
     const rejected = {
       kind: 'rejected',

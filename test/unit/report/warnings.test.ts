@@ -11,7 +11,7 @@ describe('warnings in a report', () => {
 
     expect(text).toContain(JSON.stringify('⚠️ Argo CD owns &#60;b&#62;. Add:').slice(1, -1));
     expect(text).toContain(
-      JSON.stringify('````yaml\n# a note\napiVersion: a/v1\nkind: A\nmetadata:\n  name: "```"\n````').slice(1, -1),
+      JSON.stringify('````\n# a note\napiVersion: a/v1\nkind: A\nmetadata:\n  name: "```"\n````').slice(1, -1),
     );
   });
 

@@ -85,7 +85,7 @@ const OPTION_VALIDATORS: readonly (readonly [key: string, isRight: (value: strin
   [
     'PROTOCOL',
     (protocol) => /^http\/(?:protobuf|json)$/i.test(protocol),
-    'must be `http/protobuf` or `http/json` for this step, with the port for HTTP, usually 4318',
+    'must be `http/protobuf` or `http/json`, with the port for HTTP, usually 4318',
   ],
   ['HEADERS', (text) => parseKeyValuePairs(text).every(isValidHttpHeader), 'must be `name=value`, separated by commas'],
   ['CERTIFICATE', (path) => tryReadTextFile(path) !== null, 'must name a readable file'],

@@ -202,6 +202,6 @@ const createNotificationQueue = (
     },
     waitUntilIdle: async () => state.running ?? undefined,
     getUndeliveredReason: () =>
-      state.next === null && state.running === null ? null : (state.lastError ?? 'no response before the job ended'),
+      state.next === null && state.running === null ? null : (state.lastError ?? 'no response before the run ended'),
   };
 };

@@ -113,7 +113,7 @@ const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependenc
   const [role, file] = [readEnvVariable(deps, 'AWS_ROLE_ARN'), readEnvVariable(deps, 'AWS_WEB_IDENTITY_TOKEN_FILE')];
   if (role === null)
     return problem(
-      `the job has no AWS credentials, and instance metadata is never used. Run aws-actions/configure-aws-credentials first, or ${buildConfigureIamRoleAdvice(auth)}`,
+      `the run has no AWS credentials, and instance metadata is never used. Run aws-actions/configure-aws-credentials first, or ${buildConfigureIamRoleAdvice(auth)}`,
     );
   return assumeRoleWithWebIdentity(
     auth,

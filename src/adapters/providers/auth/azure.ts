@@ -117,7 +117,7 @@ export const logInToAzure = async (auth: AzureAuth, deps: AuthDependencies): Pro
   const identity = resolveAzureIdentity(auth, deps);
   if (identity === null)
     return problem(
-      "the job has no Azure client and tenant ID, and the runner's managed identity is never used. Add `client-id=ID tenant-id=ID`, or run azure/login first",
+      "the run has no Azure client and tenant ID, and the runner's managed identity is never used. Add `client-id=ID tenant-id=ID`, or run azure/login first",
     );
   const audience = getDefaultAzureAudience(auth, deps);
   const credential = await getAzureClientCredential(auth, deps, identity, audience);

@@ -151,7 +151,7 @@ const fetchGoogleAccessToken = async (auth: GoogleAuth, deps: AuthDependencies):
   const path = readEnvVariable(deps, CREDENTIALS_FILE_VARIABLE);
   if (path === null)
     return problem(
-      'the job has no Google credentials, and the metadata server is never used. Add `provider=NAME`, or run google-github-actions/auth first',
+      'the run has no Google credentials, and the metadata server is never used. Add `provider=NAME`, or run google-github-actions/auth first',
     );
   const text = deps.readFile(path);
   if (text === null)

@@ -127,7 +127,7 @@ export const createLoadSender = (
   send: async (load, index, target, signal) => {
     const [plannedRequest, missing] = [load.requests[index], describeMissingLoadInputs(load, jobSpec)];
     if (plannedRequest === undefined || missing !== null)
-      return { kind: 'unsent', reason: `this job needs ${missing}` };
+      return { kind: 'unsent', reason: `this run needs ${missing}` };
     const body = isSafeHttpMethod(plannedRequest.method) ? null : (jobSpec?.requests[index]?.body ?? null);
     const headers = withDefaultHeaders(load.hasHeaders ? (jobSpec?.headers ?? []) : [], body);
     const request = { ...plannedRequest, headers, body };

@@ -1,18 +1,14 @@
 // Reports a Prometheus query that fails or returns nothing, and diagnoses the likely cause.
 
 import type { Finding, FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import { listExpressionSelectors, parsePromql } from '../../../base/promql/expression.ts';
 import type { LabelMatcher } from '../../../base/promql/matcher.ts';
 import { compileSelector, type LabelledSeries, type SelectorText } from '../../../base/promql/selectors.ts';
 import { selectsOnlyErrors } from '../../../base/promql/statuses.ts';
 import { findClosestName } from '../../../base/util/name-suggestions.ts';
-import {
-  formatLabelValues,
-  formatMetricFindingLocation,
-  formatSeriesLabels,
-  MAX_EXAMPLE_SERIES,
-} from '../rules/message-format.ts';
+import { formatLabelValues, formatSeriesLabels, MAX_EXAMPLE_SERIES } from '../rules/message-format.ts';
 import type { QueryProblem, RunQuery } from './response.ts';
 
 /** The range over which pre-flight reads raw points. It is long enough for a few scrapes at the usual intervals. */
@@ -27,7 +23,7 @@ export interface QueryCheckResult {
 export const reportQueryError = (query: BoundQuery, problem: QueryProblem, report: ReportFinding): void => {
   const { code, message, isUnauthorised } = problem;
   if (code !== 'metrics-unreachable') {
-    report('query-rejected', { where: formatMetricFindingLocation(query), message: `Invalid query: ${message}.` });
+    report('query-rejected', { where: formatMetricLocation(query.metric), message: `Invalid query: ${message}.` });
     return;
   }
   const advice = isUnauthorised
@@ -52,7 +48,7 @@ export const aboutMissingData = (
   message: string,
   explanations: readonly EmptySelectorExplanation[],
 ): FindingDetails => ({
-  where: formatMetricFindingLocation(query),
+  where: formatMetricLocation(query.metric),
   message: [message, ...explanations.map(({ text }) => text)].join(' '),
   advice: [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
   ...(explanations.some(({ isPermanent }) => isPermanent) ? {} : { expectedRecovery: 'perhaps' }),

@@ -2,6 +2,7 @@
 
 import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import { formatQueryValue } from '../../../base/model/query-value.ts';
 import { findShortestRange } from '../../../base/promql/ranges.ts';
 import {
@@ -23,7 +24,7 @@ import {
   type SelectorDiagnosis,
 } from '../rules/empty-selector.ts';
 import { checkMatcherExcludesFailures, checkMatcherExcludesSuccesses } from '../rules/ineffective-matcher.ts';
-import { formatMetricCodeSpan, formatMetricFindingLocation } from '../rules/message-format.ts';
+import { formatMetricCodeSpan } from '../rules/message-format.ts';
 import { suggestQueryAggregation } from '../rules/several-series.ts';
 import type { QueryCheckResult } from './findings.ts';
 import { aboutMissingData, explainEmptySelector, PREFLIGHT_QUERY_RANGE, reportQueryError } from './findings.ts';
@@ -85,7 +86,7 @@ export const checkExpressionQuery = async (
   for (const finding of hiddenDiagnosis.findings) report(finding.rule, finding);
   checkFailureOnlySelectors(query, selectorResults, report);
 
-  const where = formatMetricFindingLocation(query);
+  const where = formatMetricLocation(query.metric);
   const isAboveMax = value > (query.thresholds?.max ?? value);
   for (const { selector, matchedSeries } of selectorResults) {
     checkMatcherExcludesFailures(where, selector.text, matchedSeries, report);
@@ -112,7 +113,7 @@ const explainMissingQueryValue = async (
     report('query-no-data', await explainMissingSuccessSeries(runQuery, query, details, signal));
     return;
   }
-  const where = formatMetricFindingLocation(query);
+  const where = formatMetricLocation(query.metric);
   const interval = estimateScrapeInterval(rawSeries);
   const range = findShortestRange(query.query);
   if (rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2)) {
@@ -178,7 +179,7 @@ const runQueryWithZeroFill = async (
 
 const reportSeveralSeries = (query: MeasuredQuery, series: readonly LabelledSeries[], report: ReportFinding): void =>
   report('query-several-series', {
-    where: formatMetricFindingLocation(query),
+    where: formatMetricLocation(query.metric),
     message: `The query returns ${series.length} series for stable instead of one.`,
     advice: `${suggestQueryAggregation(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
   });
@@ -200,8 +201,8 @@ const checkStableWithinThreshold = (query: MeasuredQuery, value: number, report:
   const violation = min !== null && value < min ? `below ${format(min)}` : maxViolation;
   if (violation === null) return;
   report('query-stable-beyond-threshold', {
-    where: formatMetricFindingLocation(query),
-    message: `Stable already violates the threshold of ${formatMetricFindingLocation(query)}: ${format(value)} is ${violation}. A canary that behaves the same will be rolled back.`,
+    where: formatMetricLocation(query.metric),
+    message: `Stable already violates the threshold of ${formatMetricLocation(query.metric)}: ${format(value)} is ${violation}. A canary that behaves the same will be rolled back.`,
     advice: "Check the threshold, and that it uses the query's unit.",
   });
 };
@@ -214,7 +215,7 @@ const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number, report
   const { max = null, maxIncrease = null } = query.thresholds ?? {};
   if (value !== 0 || max !== null || maxIncrease === null) return;
   report('query-stable-zero', {
-    where: formatMetricFindingLocation(query),
+    where: formatMetricLocation(query.metric),
     message:
       "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
     advice:
@@ -239,14 +240,14 @@ const explainNanValue = async (
   const maxSeriesCount = Math.max(...responses.map((response) => (response.ok ? response.value.series.length : 0)));
   if (maxSeriesCount < 2) {
     report('query-nan', {
-      where: formatMetricFindingLocation(query),
+      where: formatMetricLocation(query.metric),
       message: `The query currently returns ${value} for stable, which counts as no data.`,
       advice: 'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
     });
     return;
   }
   report('query-several-series', {
-    where: formatMetricFindingLocation(query),
+    where: formatMetricLocation(query.metric),
     message: `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
     advice: 'Aggregate them first: scalar(sum(…)).',
   });
@@ -323,7 +324,7 @@ const checkFailureOnlySelectors = (
   );
   for (const { selector } of failureOnlySelectors)
     report('query-failures-only', {
-      where: formatMetricFindingLocation(query),
+      where: formatMetricLocation(query.metric),
       message: `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
       advice: 'Default it to zero: `(… or vector(0))`.',
     });

@@ -1,9 +1,9 @@
 // Runs the pre-flight checks of a latency histogram.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import { type LabelledSeries, listQuerySelectors, type SelectorText } from '../../../base/promql/selectors.ts';
-import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { fetchRepresentativeSeries } from './aggregation/size.ts';
 import { getRequestCounterSource, getSumCounterSource } from './counter-source.ts';
 import type { EmptySelectorExplanation, QueryCheckResult } from './findings.ts';
@@ -63,7 +63,7 @@ const checkCountAndSum = async (
 const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[], report: ReportFinding): void => {
   if (series.some(({ labels }) => parseBucketUpperBound(labels) === null)) {
     report('histogram-missing-buckets', {
-      where: formatMetricFindingLocation(query),
+      where: formatMetricLocation(query.metric),
       message: `Invalid query: ${NO_BOUNDS_MESSAGE}.`,
       advice: 'Select `NAME_bucket` series only.',
     });
@@ -72,7 +72,7 @@ const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeri
   const bounds = listBoundsPerHistogram(query, series);
   if (bounds.some((histogramBounds) => !histogramBounds.has(Number.POSITIVE_INFINITY))) {
     report('histogram-missing-buckets', {
-      where: formatMetricFindingLocation(query),
+      where: formatMetricLocation(query.metric),
       message: 'The histogram has no le="+Inf" bucket, so the total request count is unknown.',
       advice: 'Check that the selector and relabelling do not drop it.',
     });
@@ -82,7 +82,7 @@ const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeri
   if (bound === null || bounds.every((histogramBounds) => histogramBounds.has(bound))) return;
   const message = `The histogram has no bucket boundary at ${bound}, so slower requests cannot be counted.`;
   report('histogram-unknown-bound', {
-    where: formatMetricFindingLocation(query),
+    where: formatMetricLocation(query.metric),
     message,
     advice: suggestNearestBucketBounds(bound, bounds),
   });

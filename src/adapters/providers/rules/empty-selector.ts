@@ -2,6 +2,7 @@
 
 import { createFinding, type Finding, type FindingDetails } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { LabelMatcher } from '../../../base/promql/matcher.ts';
 import type { CompiledSelector } from '../../../base/promql/selectors.ts';
 import {
@@ -9,13 +10,7 @@ import {
   isStatusCodeOrClass,
   predictWhetherMatcherWillMatch,
 } from '../../../base/promql/statuses.ts';
-import {
-  formatLabelValues,
-  formatMetricCodeSpan,
-  formatMetricFindingLocation,
-  formatMetricText,
-  MAX_SHOWN_VALUES,
-} from './message-format.ts';
+import { formatLabelValues, formatMetricCodeSpan, formatMetricText, MAX_SHOWN_VALUES } from './message-format.ts';
 
 export type SeriesPresence = 'now' | 'past' | 'never' | 'unknown';
 export type LabelTest = Pick<LabelMatcher, 'text' | 'label' | 'matches'>;
@@ -232,7 +227,7 @@ const aboutSelector = (
   severity: Finding['severity'],
   text: string,
 ): FindingDetails => ({
-  where: formatMetricFindingLocation({ metric }),
+  where: formatMetricLocation(metric),
   message: `${selectorName} ${text}`,
   severity,
   ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),

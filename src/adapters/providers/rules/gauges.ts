@@ -1,8 +1,8 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import { listQuerySelectors } from '../../../base/promql/selectors.ts';
-import { formatMetricFindingLocation } from './message-format.ts';
 
 /** Matches a rate-like operation in a recording rule's name, such as `rate5m`, `sum_irate` or `ratio_rate1h`. */
 const RATE_OPERATION = /(?:^|_)(?:i?rate|increase|i?delta|deriv|ratio|mean|avg)(?:(?:\d+[smhdwy])+)?(?:_|$)/;
@@ -41,7 +41,7 @@ export const checkGaugesUsedAsCounters = (
     const reason = name === null ? null : explainGauge(name);
     if (reason === null) continue;
     report('counter-is-gauge', {
-      where: formatMetricFindingLocation(query),
+      where: formatMetricLocation(query.metric),
       message: `\`${key}\` must select counters, but ${name} ${reason}.`,
       advice: 'Select the raw counters, or use `query` for this value.',
       allow: METRIC_ALLOWANCES.gauge,

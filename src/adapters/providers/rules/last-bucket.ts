@@ -1,9 +1,9 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import { findQuantileScaleFactor } from '../../../base/promql/arithmetic.ts';
 import type { LabelledSeries } from '../../../base/promql/selectors.ts';
-import { formatMetricFindingLocation } from './message-format.ts';
 
 /**
  * Reports a `max` that a quantile can never exceed. For a quantile in the `+Inf` bucket, Prometheus returns the highest
@@ -25,8 +25,8 @@ export const checkThresholdAboveLastBucket = (
   if (max === null || factor === null || highestBound === 0 || max < highestBound * factor) return;
   const maxQuantile = Number((highestBound * factor).toPrecision(6));
   report('histogram-max-unreachable', {
-    where: formatMetricFindingLocation(query),
-    message: `\`max: ${max}\` of ${formatMetricFindingLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
+    where: formatMetricLocation(query.metric),
+    message: `\`max: ${max}\` of ${formatMetricLocation(query.metric)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
     advice: `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`,
     // An unreachable `max` is only a warning if other metrics can still fail the canary, so that a working workflow
     // is not rejected.

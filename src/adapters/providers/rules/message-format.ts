@@ -19,9 +19,6 @@ export const formatLabelValues = (values: readonly string[]): string => {
   return values.length > shownValues.length ? `${shownValues.join(', ')} and others` : shownValues.join(', ');
 };
 
-/** Formats the `where` field of a finding about a metric. */
-export const formatMetricFindingLocation = ({ metric }: { readonly metric: string }): string => `metric "${metric}"`;
-
 /** Formats the labels of an example series, such as `{code="200", pod="a"}`. */
 export const formatSeriesLabels = (labels: readonly (readonly [name: string, value: string])[]): string =>
   truncateText(

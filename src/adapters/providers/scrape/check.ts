@@ -1,5 +1,6 @@
 import { closest } from 'fastest-levenshtein';
 import { collectFindings, createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import { type CompiledSelector, toHistogramSumSelector } from '../../../base/promql/selectors.ts';
 import {
   checkEmptySelector,
@@ -10,12 +11,7 @@ import {
   toEmptyFailuresSelector,
 } from '../rules/empty-selector.ts';
 import { checkGaugesUsedAsCounters } from '../rules/gauges.ts';
-import {
-  formatMetricFindingLocation,
-  formatSeriesLabels,
-  MAX_EXAMPLE_SERIES,
-  MAX_EXAMPLE_SERIES_LENGTH,
-} from '../rules/message-format.ts';
+import { formatSeriesLabels, MAX_EXAMPLE_SERIES, MAX_EXAMPLE_SERIES_LENGTH } from '../rules/message-format.ts';
 import {
   type CounterQuery,
   getExposedLatencySelector,
@@ -111,7 +107,7 @@ const checkEmptyFailuresSelector = async (
 };
 
 const buildInvalidQueryFinding = (query: CounterQuery, reason: string): Finding =>
-  createFinding('query-rejected', { where: formatMetricFindingLocation(query), message: `Invalid query: ${reason}.` });
+  createFinding('query-rejected', { where: formatMetricLocation(query.metric), message: `Invalid query: ${reason}.` });
 
 /** Reports why a selector matches nothing on the scraped pods: an unknown metric, label or value. */
 const buildScrapeNoDataFinding = (
@@ -122,7 +118,7 @@ const buildScrapeNoDataFinding = (
   const { key, text } = getRequestsOrHistogramSelector(query);
   const explanation = explainEmptyScrapeSelector(text, selector, readings);
   return createFinding('query-no-data', {
-    where: formatMetricFindingLocation(query),
+    where: formatMetricLocation(query.metric),
     message: `\`${key}\` has no data for stable. ${explanation.text}`,
     advice: explanation.advice,
   });

@@ -2,6 +2,7 @@ import { collectFindings, createFinding, type Finding } from '../../../base/find
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import { type KubeObject, POD, SERVICE } from '../../../base/kube/objects.ts';
 import { createListRef, createObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { RouterScrapeSpec } from '../../../base/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -9,7 +10,6 @@ import type { CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import type { Http } from '../../../base/ports/http.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import { createScrapeByteBudget, MAX_SCRAPE_BYTES_PER_SECOND } from './budget.ts';
 import { discoverMetricOnPods, type MetricDiscovery } from './check.ts';
@@ -217,7 +217,7 @@ const NEEDS_PROMETHEUS_MESSAGE =
 
 export const buildNeedsPrometheusFinding = ({ metric }: BoundQuery): Finding =>
   createFinding('query-needs-prometheus', {
-    where: formatMetricFindingLocation({ metric }),
+    where: formatMetricLocation(metric),
     message: `The ${NEEDS_PROMETHEUS_MESSAGE}.`,
     advice: 'Add `prometheus`, or use `requests` and `failures`.',
   });

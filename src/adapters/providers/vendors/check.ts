@@ -2,11 +2,11 @@
 
 import { collectFindings, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { getLastCompleteBucketEnd } from '../../../base/model/buckets.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { type PointsByRole, type PollTimeRange, pollVendorQueries, type VendorPollResult } from './poll.ts';
 import type { VendorProviderOptions, VendorRequestOptions } from './request.ts';
 import { convertPollResultToSample } from './samples.ts';
@@ -63,7 +63,7 @@ const checkVendorPollResult = (
   report: ReportFinding,
 ): void => {
   const { query, points } = result;
-  const where = formatMetricFindingLocation(query);
+  const where = formatMetricLocation(query.metric);
   if (!points.ok) {
     reportQueryError(where, points.problem, vendor.title, report);
     return;

@@ -1,7 +1,7 @@
 import { collectFindings } from '../../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
-import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { toErrorSampleWithoutRetry } from './samples.ts';
 
 /**
@@ -9,14 +9,14 @@ import { toErrorSampleWithoutRetry } from './samples.ts';
  * provider's inputs.
  */
 const createMissingInputsProvider = (inputs: string): MetricsProvider => {
-  const problem = { code: 'metrics-unreachable', message: `this job is missing ${inputs}` } as const;
+  const problem = { code: 'metrics-unreachable', message: `this run is missing ${inputs}` } as const;
   const returnErrors = async (queries: readonly BoundQuery[]): Promise<readonly Sample[]> =>
     queries.map((query) => toErrorSampleWithoutRetry(query, problem));
   return {
     check: async (queries) => ({
       findings: collectFindings((report) => {
         for (const query of queries)
-          report('metrics-provider-missing', { where: formatMetricFindingLocation(query), ...problem });
+          report('metrics-provider-missing', { where: formatMetricLocation(query.metric), ...problem });
       }),
       scrapeIntervalMs: null,
       minPollIntervalMs: 5_000,

@@ -78,7 +78,7 @@ export const fetchEndpointJson = async (
   signal: AbortSignal,
 ): Promise<JsonResult> => {
   const url = resolveWebUrl(configuredUrl, options.web);
-  if (url === null) return createInvalidEndpointProblem('`url` is a relative path, but `web` is not set in this job');
+  if (url === null) return createInvalidEndpointProblem('`url` is a relative path, but `web` is not set in this run');
   // Config validation already rejects `..` in the URL. It is checked again here, because the URL may come from the
   // saved state, which is untrusted.
   if (hasPathTraversal(url)) return createInvalidEndpointProblem('`url` has `..` in its path');

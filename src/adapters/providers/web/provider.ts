@@ -1,9 +1,9 @@
 import { type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import { type Ms, problem } from '../../../base/util/units.ts';
-import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { createNoDataSample } from '../samples.ts';
 import { type ExternalMetricOptions, readExternalMetric } from './external-metrics.ts';
 import type { CountHistory, JsonResult, WebRequestOptions } from './json-endpoint.ts';
@@ -64,7 +64,7 @@ const checkCountersNeverDecrease = ([query, result]: QueryWithResult, report: Re
   const advice =
     'Return a cumulative total for all pods of a version. Use `scrape` for per-pod counters, or `query` for a value over a recent window.';
   const message = "The endpoint's counters for stable decreased between two responses.";
-  report('counter-decreases', { where: formatMetricFindingLocation(query), message, advice });
+  report('counter-decreases', { where: formatMetricLocation(query.metric), message, advice });
 };
 
 /** Estimates the delay between a weight change and the first value that can reflect it. */

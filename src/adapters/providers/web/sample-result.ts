@@ -2,10 +2,10 @@
 
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { formatMetricLocation } from '../../../base/model/metric-label.ts';
 import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { QueryProblem } from '../prometheus/response.ts';
-import { formatMetricFindingLocation } from '../rules/message-format.ts';
 import { createErrorSample, createNoDataSample, type NoDataReason } from '../samples.ts';
 
 /** The reason why a query has no value. `message` is a clause, and `advice` is shown in pre-flight. */
@@ -67,7 +67,7 @@ export const buildMissingValueFinding = (query: BoundQuery, missingValue: Missin
   // explanation does not apply to a counter, which must always be a number.
   const isIdle = missingValue.kind === 'no-data' && missingValue.why === 'nan' && query.kind === 'measured';
   return createFinding(isIdle ? 'query-nan' : selectFindingIdForMissingMetric(missingValue), {
-    where: formatMetricFindingLocation(query),
+    where: formatMetricLocation(query.metric),
     message: `Could not read the metric for stable: ${missingValue.message}.`,
     advice: missingValue.advice ?? null,
   });

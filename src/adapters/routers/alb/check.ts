@@ -1,4 +1,4 @@
-import type { ReportFinding } from '../../../base/findings/finding.ts';
+import { type Advice, type ReportFinding, toYamlSnippet } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
@@ -41,7 +41,7 @@ const formatForwardActionAdvice = (
   { service, port }: AlbIngressBackend,
   isFirstPort: boolean,
   paths: string,
-): string => {
+): Advice => {
   const annotations = route.object.metadata.annotations ?? {};
   // An ALB action forwards to one port of the Service. The action suggested for a second port needs a different name,
   // or its annotation would replace the first.
@@ -55,15 +55,15 @@ const formatForwardActionAdvice = (
   }
   const targetGroups = [{ serviceName: service, servicePort: port ?? 80, weight: 100 }];
   const action = JSON.stringify({ type: 'forward', forwardConfig: { targetGroups } });
-  return [
-    `Add a forward action for ${paths}. It does not change routing:`,
+  const snippet = toYamlSnippet(
     'metadata:',
     '  annotations:',
     `    ${ALB_ACTIONS_PREFIX}${name}: ${quoteYamlString(action)}`,
     ...renamedAnnotations,
-    `and in ${paths}:`,
+    `# and in ${paths}:`,
     `  backend: { service: { name: ${name}, port: { name: use-annotation } } }`,
-  ].join('\n');
+  );
+  return { advice: `Add a forward action for ${paths}. It does not change routing:`, snippet };
 };
 
 const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames, report: ReportFinding): void => {
@@ -81,7 +81,7 @@ const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames
     const problem = `: ${formatNameList(paths)} ${paths.length === 1 ? 'routes' : 'route'} to Service ${service} without an action annotation, so weights cannot be set`;
     const subject = paths.length === 1 ? 'the path' : 'each of these paths';
     const advice = formatForwardActionAdvice(route, backend, index === 0, subject);
-    report('alb-no-action', { ...aboutRoute(route, problem), advice });
+    report('alb-no-action', { ...aboutRoute(route, problem), ...advice });
   }
 };
 

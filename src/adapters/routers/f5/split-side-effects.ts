@@ -1,5 +1,5 @@
 // Checks the ways in which NGINX behaves differently, for stable too, once a route's `action` is rewritten as `splits`.
-import type { ReportFinding } from '../../../base/findings/finding.ts';
+import { type ReportFinding, toYamlSnippet } from '../../../base/findings/finding.ts';
 import { aboutRoute } from '../base/findings.ts';
 import type { RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { findActionUpstream, listUpstreams } from './upstreams.ts';
@@ -253,11 +253,11 @@ const checkTrailingSlashRedirect = (
   const text = `: ${rule.fieldPath} has the path ${trimmedPath}/. With splits, NGINX no longer redirects ${trimmedPath} to it`;
   report('f5-trailing-slash', {
     ...aboutRoute(route, text),
-    advice: [
-      'If clients rely on the redirect, add this route to the VirtualServer:',
+    advice: 'If clients rely on the redirect, add this route to the VirtualServer:',
+    snippet: toYamlSnippet(
       `- path: = ${trimmedPath}`,
       `  action: { redirect: { url: "\${scheme}://\${host}${trimmedPath}/", code: 301 } }`,
-    ].join('\n'),
+    ),
   });
 };
 

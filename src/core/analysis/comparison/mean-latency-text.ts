@@ -14,7 +14,7 @@ import {
   type Slowdown,
 } from './slowdown.ts';
 
-const findMeanSlowdown = ({ slowdown }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null =>
+export const findMeanSlowdown = ({ slowdown }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null =>
   slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
 
 const formatLatency = (spec: LatencySpec, value: number): string => {

@@ -186,6 +186,7 @@ const appendWorstRouteToVerdict = (input: SignalInput, verdict: MetricVerdict): 
     ? {
         ...verdict,
         explanation: `${verdict.explanation}. Error rate ${formatRouteErrorRates(metricState.counts, worst.route)}`,
+        namesRoute: true,
       }
     : verdict;
 };

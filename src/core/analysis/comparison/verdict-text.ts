@@ -26,6 +26,7 @@ import {
   describeMeanLatency,
   describeSlowRoute,
   describeUnnamedSlowRoute,
+  findMeanSlowdown,
   formatMeanLatencies,
 } from './mean-latency-text.ts';
 import { checkMinRequests } from './min-requests.ts';
@@ -168,8 +169,17 @@ export const buildFailedVerdict = (
   const start = findStepWithStrongestEvidence(metric.strongestStream.evidence, context.stepCount, 'reference');
   const sloText = isEvidenceMainlyFromCeiling(metric) ? '' : describeBrokenSlo(metric, start, context);
   const explanation = `${finding}${sloText}${describeSinglePodFailures(metric, context)}${describeMeanLatency(metric, context)}${describeUnnamedSlowRoute(metric, context)}`;
-  return { kind: 'failed', evidenceScore, explanation, ...pickDoubt(metric.assessment) };
+  return {
+    kind: 'failed',
+    evidenceScore,
+    explanation,
+    ...pickNamedRoute(metric, context),
+    ...pickDoubt(metric.assessment),
+  };
 };
+
+const pickNamedRoute = (metric: ScoredMetric, context: AnalysisContext): Pick<MetricVerdict, 'namesRoute'> =>
+  findMeanSlowdown(metric)?.route || describeSlowRoute(metric, context) ? { namesRoute: true } : {};
 
 const pickDoubt = (assessment: SymptomAssessment): Pick<MetricVerdict, 'recheckCause'> =>
   assessment.kind === 'doubtful' ? { recheckCause: assessment.doubt } : {};
@@ -191,7 +201,8 @@ export const buildSlowPodsVerdict = (metric: ScoredMetric, context: AnalysisCont
     repeated === undefined
       ? `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`
       : `the canary is slow on new pods too, with ${repeated.level.toFixed(1)}x stable's latency in ${formatCount(repeated.requests)} requests${describeSlowRoute(metric, context)}`;
-  return { kind: 'failed', evidenceScore: metric.evidenceScore, explanation, ...pickDoubt(metric.assessment) };
+  const { evidenceScore, assessment } = metric;
+  return { kind: 'failed', evidenceScore, explanation, ...pickNamedRoute(metric, context), ...pickDoubt(assessment) };
 };
 
 /** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */

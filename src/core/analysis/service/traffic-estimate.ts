@@ -1,6 +1,6 @@
 // Warns about a plan whose canary cannot get enough requests for the analysis.
 import { NO_USERS_ADVICE } from '../../../base/findings/advice-by-reason.ts';
-import type { ReportFinding } from '../../../base/findings/finding.ts';
+import { type Advice, type ReportFinding, toYamlSnippet } from '../../../base/findings/finding.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import type { Spec } from '../../../base/model/spec.ts';
@@ -39,7 +39,7 @@ export const checkTrafficIsSufficient = (
     report('metrics-low-traffic', {
       where,
       message: describeMissingUsers(idle, spec),
-      advice: buildGeneratedLoadAdvice(spec),
+      ...buildGeneratedLoadAdvice(spec),
       failsHealthyRelease: true,
       rollbackRisk: { cause: 'no-users', isCertain: idle.durationMs >= MIN_HISTORY_MS },
     });
@@ -52,8 +52,9 @@ export const checkTrafficIsSufficient = (
       ? describeStepTrafficShortage(rate, spec)
       : describeRolloutTrafficShortage(rate, spec);
   if (shortage === null) return;
-  const advice = `${shortage.advice}. ${buildGeneratedLoadAdvice(spec)}`;
-  report('metrics-low-traffic', { where, message: shortage.message, advice, failsHealthyRelease: true });
+  const loadAdvice = buildGeneratedLoadAdvice(spec);
+  const advice = `${shortage.advice}. ${loadAdvice.advice}`;
+  report('metrics-low-traffic', { ...loadAdvice, where, message: shortage.message, advice, failsHealthyRelease: true });
 };
 
 const describeMissingUsers = (
@@ -71,14 +72,17 @@ const describeMissingUsers = (
 };
 
 /** The advice includes `on-no-data: ignore`, because generated requests do not count for the metrics. */
-const buildGeneratedLoadAdvice = ({ load, metrics }: PlanSpec): string => {
+const buildGeneratedLoadAdvice = ({ load, metrics }: PlanSpec): Advice => {
   if (load !== undefined)
-    return 'The requests of `load` do not count as users. To let them decide, add `on-no-data: ignore` to each metric';
-  const lines = [`${NO_USERS_ADVICE}:`, 'load: |', '  - path: / # a path that users request'];
+    return {
+      advice:
+        'The requests of `load` do not count as users. To let them decide, add `on-no-data: ignore` to each metric',
+    };
+  const lines = ['load: |', '  - path: / # a path that users request'];
   const [metric] = metrics;
   if (metrics.length === 1 && metric?.kind === 'preset')
     lines.push('metrics: |', `  - preset: ${metric.preset}`, '    on-no-data: ignore');
-  return lines.join('\n');
+  return { advice: `${NO_USERS_ADVICE}:`, snippet: toYamlSnippet(...lines) };
 };
 
 type FindingText = Record<'message' | 'advice', string>;

@@ -60,7 +60,7 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
         isAtUserDeployStep(rollout) &&
         rollout.promotion.haltReason === undefined
       )
-        return `${rollout.plan.stableOwner} manages stable, and would undo an update by this action. Commit the new version, then run \`command: resume\``;
+        return `${rollout.plan.stableOwner} manages stable, and would undo an update by this action. Commit the new version, then run the \`resume\` command`;
       if (rollout.promotion.committedAt !== null && !isPromotionStopped(rollout))
         return 'the rollout is already being promoted';
       return findApproverProblem(rollout, command.sender);
@@ -72,10 +72,10 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
       )
         return null;
       if (rollout.promotion.haltReason !== undefined && isMovedPortUnderTraffic(rollout))
-        return 'stable serves all traffic on its new port, so going back now would lose requests. Finish the release with `command: promote`. After that, `command: rollback` releases the previous version';
+        return 'stable serves all traffic on its new port, so going back now would lose requests. Finish the release with the `promote` command. After that, the `rollback` command releases the previous version';
       return rollout.promotion.haltReason === undefined || canUndoPromotion(rollout)
-        ? 'stable is already being updated. When the promotion has finished, run `command: rollback` to restore the previous version'
-        : 'the new version serves all traffic, and only the cleanup is left. Finish it with `command: promote`. After that, `command: rollback` releases the previous version';
+        ? 'stable is already being updated. When the promotion has finished, run the `rollback` command to restore the previous version'
+        : 'the new version serves all traffic, and only the cleanup is left. Finish it with the `promote` command. After that, the `rollback` command releases the previous version';
   }
 };
 

@@ -269,7 +269,7 @@ const describeApprovalRequest = (before: Rollout, event: RolloutEvent, after: Ro
   const { approvers, timeoutMs } = after.plan.policy.approval;
   const approversText = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
   const comment = after.plan.run.pullRequest === null ? '' : ' or comment `/canary resume`';
-  const text = `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`;
+  const text = `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run the \`resume\` command${comment}`;
   return [createLogEntry(after, event.now, text)];
 };
 

@@ -82,6 +82,7 @@ export const withClusterBlame = (rollout: Rollout, reason: Reason, now: Ms): Rea
   const awaitsPods = hasStageFlag(stage, 'reportsCanaryStartErrors') || hasStageFlag(stage, 'setsStepWeight');
   const isBlocked = reason.code === 'canary-not-ready' && reason.cause === undefined && awaitsPods;
   if (!isBlocked) return reason;
-  if (observation?.canary?.isBlockedByCluster) return { ...reason, isClusterFault: true };
-  return observation?.canary?.startFailure?.includes('ImagePull') ? { ...reason, isImageMissing: true } : reason;
+  const { isBlockedByCluster, shortage, startFailure } = observation?.canary ?? {};
+  if (isBlockedByCluster) return { ...reason, isClusterFault: true, ...(shortage && { shortage }) };
+  return startFailure?.includes('ImagePull') ? { ...reason, isImageMissing: true } : reason;
 };

@@ -19,7 +19,7 @@ export const describeLateErrors = ({ plan, analysis, record }: Rollout): string 
     const counts = addRequestCounts(toReportedCounts(step.canary), toReportedCounts(step.stable));
     if (before === null || counts.failures < MIN_FAILURES) continue;
     if (computeFailureRatio(counts) < before + MIN_ERROR_RATE_RISE) continue;
-    return `${getMetricTitle(plan.metrics, name)}: ${formatRate(counts.failures, counts.requests)} of requests failed after stable was updated, up from ${formatRatio(before)} in the last step. Unless an incident explains this, run \`command: rollback\``;
+    return `${getMetricTitle(plan.metrics, name)}: ${formatRate(counts.failures, counts.requests)} of requests failed after stable was updated, up from ${formatRatio(before)} in the last step. Unless an incident explains this, run the \`rollback\` command`;
   }
   return null;
 };

@@ -128,18 +128,19 @@ const MIN_LARGE_BURST_SIZE = 10;
 const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
   // While stable is tested, the bursts are the canary's, and no step is left to lengthen.
   if (getVersionUnderTest(rollout) === 'stable') return rollout;
-  const newWarnings: string[] = [];
-  for (const { name, streams } of listComparedMetrics(rollout)) {
+  let updated = rollout;
+  for (const { name, streams, hasWarnedOfBursts } of listComparedMetrics(rollout)) {
     const errors = streams.find(({ latencyBound }) => latencyBound === null);
-    if (errors === undefined) continue;
+    if (errors === undefined || hasWarnedOfBursts) continue;
     const { dispersion } = withLearnedDispersion(getMetricCalibration(rollout.plan.analysis, name), errors);
-    const subject = `${getMetricTitle(rollout.plan.metrics, name)}: stable's failures come in bursts`;
-    if (dispersion < MIN_LARGE_BURST_SIZE || rollout.record.warnings.some((text) => text.startsWith(subject))) continue;
-    newWarnings.push(
-      `${subject} of about ${formatCount(dispersion)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`,
+    if (dispersion < MIN_LARGE_BURST_SIZE) continue;
+    const metrics = updated.analysis.metrics.map(
+      (metric): MetricState => (metric.name === name ? { ...metric, hasWarnedOfBursts: true } : metric),
     );
+    const warning = `${getMetricTitle(rollout.plan.metrics, name)}: stable's failures come in bursts of about ${formatCount(dispersion)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`;
+    updated = withWarnings(updateRollout(updated, { analysis: { metrics } }), warning);
   }
-  return newWarnings.length === 0 ? rollout : withWarnings(rollout, ...newWarnings);
+  return updated;
 };
 
 const withSickPodWarnings = (rollout: Rollout): Rollout => {

@@ -1,5 +1,6 @@
 // Learns from the canary's first series whether a query that is the same for both versions reads them.
 
+import { toStoredWarning } from '../../../base/findings/finding.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { describeQueryFlaw } from '../../../base/model/query-value.ts';
@@ -47,7 +48,9 @@ const replaceMetric = (rollout: Rollout, index: number, spec: MetricSpec): Rollo
     createMetricState(spec.name, listAnalysedBounds(spec, plan.analysis)),
   );
   const flaw = describeQueryFlaw(spec);
-  return flaw === null ? replaced : withWarnings(replaced, `${flaw.message} ${flaw.advice}`);
+  return flaw === null
+    ? replaced
+    : withWarnings(replaced, toStoredWarning(`${flaw.message} ${flaw.advice}`, flaw.snippet));
 };
 
 /**

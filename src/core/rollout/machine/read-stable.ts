@@ -71,8 +71,8 @@ const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observa
   const missingPods = findMissingPods(observation.progress);
   const state = missingPods === null ? 'cannot take the traffic' : `lacks pods (${missingPods.text})`;
   const text = runsOtherVersion
-    ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run `command: abort`'
-    : `Stable ${state}, so traffic is unchanged. Deploy the old version or a fix to stable, then run \`command: abort\``;
+    ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run the `abort` command'
+    : `Stable ${state}, so traffic is unchanged. Deploy the old version or a fix to stable, then run the \`abort\` command`;
   return enterTerminalPhase(
     rollout,
     'halted',

@@ -160,7 +160,7 @@ const shouldIgnoreCancellation = (rollout: Rollout): boolean => {
  */
 export const handleCancellation = (rollout: Rollout, now: Ms): Rollout => {
   if (shouldIgnoreCancellation(rollout)) return rollout;
-  const reason: Reason = { code: 'cancelled', text: 'The workflow run was cancelled', metric: null };
+  const reason: Reason = { code: 'cancelled', text: 'The run was cancelled', metric: null };
   if (rollout.plan.policy.onCancel === 'keep' && rollout.promotion.committedAt === null)
     return endJobWithRolloutPaused(rollout, 'the cancelled run', reason, now);
   return rollBackOrHalt(rollout, reason, now);

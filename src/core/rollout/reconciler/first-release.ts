@@ -103,7 +103,7 @@ export const runFirstRelease = (
     );
     const response = await createFirstDeployment(input, prepared);
     if (!response.ok) {
-      const reason = `Could not confirm that ${name} was created: ${response.problem}. Check whether it exists, then re-run the job`;
+      const reason = `Could not confirm that ${name} was created: ${response.problem}. Check whether it exists, then run again`;
       return buildResult({ status: 'halted', reasonCode: 'cluster-unreachable', reason });
     }
     const creation = response.value;
@@ -265,7 +265,7 @@ const createFirstDeployment = (
       toCanonicalJson(getPodTemplate(readResult.value)) === toCanonicalJson(desiredTemplate)
     )
       return ok({ kind: 'created', deployment: toCreatedDeployment(ref, readResult.value) });
-    return ok({ kind: 'rejected', code: 'object-exists', why: 'another client has just created it. Re-run the job' });
+    return ok({ kind: 'rejected', code: 'object-exists', why: 'another client has just created it. Run again' });
   });
 
 // --- wait ---------------------------------------------------------------------
@@ -322,7 +322,7 @@ const awaitDeploymentReady = async (
   });
   let podProblem = 'Could not read the pods';
   while ((await checkLockLoss()) === null) {
-    if (cancelSignal.aborted) return buildFailure('cancelled', 'The workflow run was cancelled');
+    if (cancelSignal.aborted) return buildFailure('cancelled', 'The run was cancelled');
     const read = await readObjects(
       cluster,
       workload.discoveryReads(request),

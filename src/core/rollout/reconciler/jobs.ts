@@ -31,7 +31,7 @@ type JobCheckContext = Pick<ReconcileContext, 'cluster' | 'clock' | 'jobChecks'>
 
 const REQUEST_TIMEOUT_MS = 15_000;
 const MAX_ERROR_LENGTH = 500;
-const MISSING_MANIFEST_ADVICE = 'Add a checkout step and the same `checks` to this job';
+const MISSING_MANIFEST_ADVICE = 'Check out the repository, and set the same `checks`';
 
 export const buildJobValues = (plan: Plan, execution: CheckExecution): Readonly<Record<JobPlaceholder, string>> => ({
   ...buildWorkflowInputs(plan, execution),
@@ -56,7 +56,7 @@ const startJobCheck = async (
   const { target } = plan;
   const check = jobChecks?.find(({ file }) => file === execution.file);
   if (check === undefined)
-    return { kind: 'unasked', why: `this job does not have its manifest. ${MISSING_MANIFEST_ADVICE}`, final: true };
+    return { kind: 'unasked', why: `this run does not have its manifest. ${MISSING_MANIFEST_ADVICE}`, final: true };
   const state = await cluster.read(
     createObjectRef(CONFIG_MAP, target.namespace, buildStateObjectName(getStateOwner(target))),
     signal,
@@ -134,7 +134,7 @@ export const findMissingJobManifest = (
   );
   return missingCheck === undefined
     ? null
-    : `no run controls this rollout, so this job must start Job ${missingCheck.file}. ${MISSING_MANIFEST_ADVICE}`;
+    : `no other run controls this rollout, so this one must start Job ${missingCheck.file}. ${MISSING_MANIFEST_ADVICE}`;
 };
 
 /** Returns one pod of the Job check that caused the rollback. The list is empty if no Job check caused it. */

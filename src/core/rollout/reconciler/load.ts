@@ -135,7 +135,7 @@ const sendLoadRequest = async (
   const target = findLoadTarget(state.target, port, version, pods[turn % pods.length]);
   if (target === null)
     return { kind: 'unsent', version: version, reason: `the ${version} pods have no port named ${port}` };
-  if (sender === undefined) return { kind: 'unsent', version: version, reason: 'this job cannot send requests' };
+  if (sender === undefined) return { kind: 'unsent', version: version, reason: 'this run cannot send requests' };
   const pod = target.kind === 'pod' ? target.name : null;
   const at = clock.now();
   const podStats = state.statsByPod.get(pod ?? version) ?? { since: at, answered: 0 };

@@ -117,7 +117,7 @@ const buildCanaryStatus = (canary: VersionStatus, startFailure: string | null, p
  */
 const withoutStalePodData = (version: VersionStatus, { pollDepth }: ObserveEffect): VersionStatus => {
   if (pollDepth === 'pods') return version;
-  const { disruption: _disruption, isBlockedByCluster: _isBlocked, ...status } = version;
+  const { disruption: _disruption, isBlockedByCluster: _isBlocked, shortage: _shortage, ...status } = version;
   return { ...status, restartFingerprints: null };
 };
 

@@ -67,7 +67,7 @@ const buildNameTakenFinding = (ref: ObjectRef, { metadata }: KubeObject): Findin
   const buildFinding = (state: string, advice: string): Finding =>
     createFinding('route-object-exists', { where, message: `${where} ${state}`, advice });
   if (metadata.deletionTimestamp !== undefined)
-    return buildFinding('is still being deleted.', 'Re-run the job when it is gone.');
+    return buildFinding('is still being deleted.', 'Run again when it is gone.');
   if (metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE)
     return buildFinding(
       'was left behind by another rollout.',

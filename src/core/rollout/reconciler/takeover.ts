@@ -158,7 +158,7 @@ const wouldRollBackToMissingStable = async (
 };
 
 const describeMissingStable = ({ plan: { target } }: Rollout): string =>
-  `Deployment ${target.deployment} has no pods to take the traffic, so the canary keeps serving. Restore stable, then run \`command: abort\``;
+  `Deployment ${target.deployment} has no pods to take the traffic, so the canary keeps serving. Restore stable, then run the \`abort\` command`;
 
 const reopenAndClaimRollout = async (
   context: ReconcileContext,

@@ -149,7 +149,7 @@ export const superviseWatchdog = async (
 };
 
 const describeUnreadyWatchdog = ({ watchdog }: ReconcileContext, { target }: Plan): string =>
-  `The watchdog (${watchdog === null ? '' : formatObjectRef(watchdog.getJobRef(target))}) cannot read the Lease. Its pod is not starting, lacks RBAC permissions or cannot reach the API server. If the runner is lost in the meantime, only the next run or \`command: sweep\` recovers this rollout`;
+  `The watchdog (${watchdog === null ? '' : formatObjectRef(watchdog.getJobRef(target))}) cannot read the Lease. Its pod is not starting, lacks RBAC permissions or cannot reach the API server. If the runner is lost in the meantime, only the next run or the \`sweep\` command recovers this rollout`;
 
 /** Reads the watchdog's health, and restarts the watchdog if it is dead or missing. Returns null if the read failed. */
 const pollAndRestartWatchdog = async (
@@ -181,7 +181,7 @@ const restartWatchdog = async (
   if (read === null) return problem('the API server did not respond');
   if (read.kind === 'failed') return problem(`${read.what}: ${read.problem.message}`);
   const requests = buildWatchdogStartRequests(context, plan, read.cache);
-  if (requests.length === 0) return problem('the rollout state is missing, or this job has no `watchdog-image`');
+  if (requests.length === 0) return problem('the rollout state is missing, or this run has no `watchdog-image`');
   for (const request of requests) {
     const response = await context.cluster.send(request, { dryRun: false, signal }).catch(() => null);
     if (response === null) return problem('the API server did not respond');

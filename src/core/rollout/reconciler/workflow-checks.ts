@@ -66,7 +66,7 @@ export const pollWorkflowCheck = async (
   const requestedCheck = requestedChecks.find((candidate) => candidate.file === file && candidate.step === step);
   if (plannedCheck === undefined || requestedCheck === undefined)
     return { kind: 'unasked', why: 'it is not part of the plan', final: true };
-  if (workflowClient === undefined) return { kind: 'unasked', why: 'this job has no `github-token`', final: true };
+  if (workflowClient === undefined) return { kind: 'unasked', why: 'this run has no `github-token`', final: true };
   const dispatch = buildWorkflowDispatch(plan, plannedCheck, requestedCheck);
   if (!cancels)
     return requestedCheck.state === 'asked'

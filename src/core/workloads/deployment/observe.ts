@@ -213,22 +213,33 @@ const describeDeploymentProblem = (
   return deletionTimestamp === undefined ? null : `Deployment ${deployment.name} is being deleted`;
 };
 
+/**
+ * Recognises the scheduler's and the quota's words for a full cluster (kubernetes, pkg/scheduler/framework/plugins, and
+ * apiserver, pkg/admission/plugin/resourcequota).
+ */
+const findShortage = (message: string): Pick<VersionStatus, 'shortage'> => {
+  if (message.includes('exceeded quota')) return { shortage: 'quota' };
+  return /Insufficient |Too many pods|anti-affinity/.test(message) ? { shortage: 'nodes' } : {};
+};
+
 /** Says what the cluster has done to the canary's pods. */
 const describeClusterTrouble = (
   { status, replicas, object }: Deployment,
   pods: readonly KubeObject[],
   trouble: PodTrouble | undefined,
-): Pick<VersionStatus, 'isBlockedByCluster' | 'disruption'> => {
+): Pick<VersionStatus, 'isBlockedByCluster' | 'shortage' | 'disruption'> => {
   if (replicas === 0 || object.metadata.deletionTimestamp !== undefined) return {};
+  const rejection = findConditionMessage(status, 'ReplicaFailure', 'True') ?? '';
   // Any other rejection of a pod is about its spec.
-  const isRejected = /exceeded quota|failed calling webhook/.test(
-    findConditionMessage(status, 'ReplicaFailure', 'True') ?? '',
-  );
+  const isRejected = /exceeded quota|failed calling webhook/.test(rejection);
   const isBlocked = trouble === undefined ? isRejected : trouble.blame === 'cluster';
   // The Deployment's status follows its pods with a delay.
   const hasServingPod = pods.some((pod) => isReadyConditionTrue(pod) && pod.metadata.deletionTimestamp === undefined);
   const disruption = status.ready === 0 || !hasServingPod ? describeLossOfPods(pods) : null;
-  return { ...(isBlocked && { isBlockedByCluster: true }), ...(disruption !== null && { disruption }) };
+  return {
+    ...(isBlocked && { isBlockedByCluster: true, ...findShortage(trouble?.pendingCause ?? rejection) }),
+    ...(disruption !== null && { disruption }),
+  };
 };
 
 const listContainerImages = (deployment: Deployment): readonly ContainerImage[] =>

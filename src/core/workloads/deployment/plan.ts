@@ -200,7 +200,7 @@ const planStableRevert = (
   const previousVersion = findPreviousStableVersion(cache, target, stage);
   if (previousVersion === null)
     return problem(
-      "The old version's ReplicaSet no longer exists. Deploy the old version or a fix to stable, then run `command: abort` again.",
+      "The old version's ReplicaSet no longer exists. Deploy the old version or a fix to stable, then run the `abort` command again.",
     );
   return planStableUpdate(cache, { ...target, ...previousVersion }, guard);
 };

@@ -65,7 +65,7 @@ const reportNameTaken = (discovery: Discovery, kind: string, object: KubeObject,
   const isCreatedByAction = object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
   if (object.metadata.deletionTimestamp !== undefined) {
     const message = `${where} is still being deleted.`;
-    const advice = 'Re-run the job once it is deleted.';
+    const advice = 'Run again once it is deleted.';
     report('canary-name-terminating', { where, message, advice, expectedRecovery: 'perhaps' });
   } else if (isCreatedByAction && kind in COPIED_RESOURCE_KINDS) {
     // The existing copy of a policy may belong to another rollout that is still running, because one policy can cover

@@ -92,7 +92,7 @@ export const planOverridePatch = (cache: ObjectCache, { autoscaler }: Target, gu
   if (changedField !== undefined) {
     const { path, current, originalValue: was } = changedField;
     return problem(
-      `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(current)} after the rollout was planned. Re-run the job.`,
+      `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(current)} after the rollout was planned. Run again.`,
     );
   }
   if (unpinnedFields.length === 0) return ok([]);

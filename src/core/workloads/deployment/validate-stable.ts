@@ -82,7 +82,7 @@ const buildUnhealthyStableAdvice = (discovery: Discovery, trouble?: PodTrouble):
   if (isRollback) return 'Canary steps need a healthy stable.';
   if (trouble?.blame === 'cluster')
     return `The cluster keeps these pods from running. Find the cause with \`kubectl -n ${namespace} describe pod ${trouble.pod.metadata.name}\`, and release again.`;
-  return 'Fix stable first. If the new version is the fix, release it with `skip-analysis: true`.';
+  return 'Fix stable first, unless the new version is the fix.';
 };
 
 /**

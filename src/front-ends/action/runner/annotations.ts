@@ -1,5 +1,4 @@
 import {
-  formatAdviceLine,
   getFindingAdvice,
   getNextStepAfterRollback,
   getNextStepForReason,
@@ -7,6 +6,7 @@ import {
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import { type Finding, formatFindingLine, withRuleId } from '../../../base/findings/finding.ts';
 import { hasConfigPosition } from '../../../base/findings/position.ts';
+import { withoutFullStop } from '../../../base/findings/sentence.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -79,9 +79,16 @@ const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Findin
 
 const appendAdviceToMessage = (message: string, nextStepText: string): string =>
   toSafeSingleLine(
-    nextStepText === '' ? message : `${message.replace(/\.$/, '')}. ${nextStepText}`,
+    nextStepText === '' ? message : `${withoutFullStop(message)}. ${nextStepText}`,
     MAX_ANNOTATION_LENGTH,
   );
+
+/** An annotation has one line, so it points to the job summary for a snippet. */
+const formatAdviceLine = (finding: Finding): string => {
+  const advice = getFindingAdvice(finding);
+  if (finding.snippet === undefined) return withoutFullStop(advice);
+  return advice === '' ? 'See the job summary for the snippet to paste' : `${advice} see the job summary`;
+};
 
 const getAdviceForReasonCode = (code: ReasonCode): string => getNextStepForReason(code) ?? '';
 
@@ -102,7 +109,7 @@ const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejec
     outcome.findings
       .filter((finding) => finding.severity === severity && !hasConfigPosition(finding))
       .map((finding) => {
-        const line = formatFindingLine(finding, formatAdviceLine(getFindingAdvice(finding)));
+        const line = formatFindingLine(finding, formatAdviceLine(finding));
         const text = toSafeSingleLine(line, MAX_ANNOTATION_LENGTH);
         return formatWorkflowCommand(severity, text, { title: toSafeSingleLine(finding.where) });
       });

@@ -2,7 +2,7 @@
 
 import { isListedInAllowInput } from '../../../base/findings/allow.ts';
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
-import type { ReportFinding } from '../../../base/findings/finding.ts';
+import { type ReportFinding, toYamlSnippet } from '../../../base/findings/finding.ts';
 import type { FieldPath } from '../../../base/kube/field-managers.ts';
 import { splitJsonPointer } from '../../../base/kube/json-patch.ts';
 import { getApiGroup, type KubeObject, type ObjectCache } from '../../../base/kube/objects.ts';
@@ -175,7 +175,7 @@ const checkGitOpsManagesStable = (context: CheckContext, report: ReportFinding):
   const advice =
     workloadRef === undefined
       ? COMMIT_AFTER_VERDICT_ADVICE
-      : 'Release through git instead of this step, and let the GitOps controller update stable.';
+      : 'Release through git instead, and let the GitOps controller update stable.';
   report('gitops-owns-stable', { where, message: `${where}: ${text}`, advice, allow: 'drift' });
 };
 
@@ -236,7 +236,7 @@ const checkGitOpsManagesRoutes = (context: CheckContext, report: ReportFinding):
     if (snippet === null) continue;
     const where = formatObjectRef(route);
     const message = `${where}: ${describeRouteRevertRisk(context, owner)} ${introduceIgnoreRules('gitops-owns-route', owner)}`;
-    report('gitops-owns-route', { where, message, advice: snippet });
+    report('gitops-owns-route', { where, message, snippet: toYamlSnippet(snippet) });
   }
 };
 
@@ -252,7 +252,7 @@ const checkGitOpsManagesAutoscaler = ({ cache, target: { autoscaler } }: CheckCo
   if (snippet === null) return;
   const where = formatObjectRef(autoscaler.ref);
   const text = `the autoscaler fields that pin stable's size are managed by ${describeManagingTool(owner)}, which may revert them. Stable could then be too small for a rollback. ${introduceIgnoreRules('gitops-owns-autoscaler', owner)}`;
-  report('gitops-owns-autoscaler', { where, message: `${where}: ${text}`, advice: snippet });
+  report('gitops-owns-autoscaler', { where, message: `${where}: ${text}`, snippet: toYamlSnippet(snippet) });
 };
 
 /**

@@ -6,7 +6,7 @@ import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../base/kube/copied-kinds.ts';
 import { type KubeObject, type ObjectCache, SERVICE } from '../../../base/kube/objects.ts';
 import { createListRef, formatObjectRef } from '../../../base/kube/refs.ts';
-import { getMetricEntryName } from '../../../base/model/metric-label.ts';
+import { formatMetricLocation, getMetricEntryName } from '../../../base/model/metric-label.ts';
 import type { ConfiguredMetric } from '../../../base/model/metric-spec.ts';
 import type { CopiedKind } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
@@ -183,7 +183,7 @@ const checkHardcodedServiceName = (
   const isError = metric.kind === 'measured' && affectsVerdict && spec.command !== 'rollback';
   const suggestion = name === target.service ? '="{{service}}"' : `=~"${name}|${canaryCopyName}"`;
   report('monitor-label-selects-stable', {
-    where: `metric "${metric.name}"`,
+    where: formatMetricLocation(metric.name),
     message: `Metric "${getMetricEntryName(metric.name)}" would find no canary series, because \`${matcher.text}\` selects only stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} labels series with their Service name, and the canary's Service is ${canaryCopyName}.`,
     advice: `Remove that matcher, since \`{{pods}}\` already selects the version, or use \`${matcher.label}${suggestion}\`.`,
     ...(isError ? { allow: METRIC_ALLOWANCES.unseen } : { severity: 'warning' }),
@@ -232,7 +232,7 @@ const checkSharedServiceLabel = (
     );
   if (matcher === undefined) return;
   report('monitor-label-shared', {
-    where: `metric "${metric.name}"`,
+    where: formatMetricLocation(metric.name),
     message: `Metric "${getMetricEntryName(metric.name)}" would count the canary's series as stable's, because of \`${matcher.text}\`. They get that label from Service ${monitoredService.canaryCopyName}, which has the same labels as ${monitoredService.name}.`,
     advice: 'Select by `pod=~"{{pods}}"` instead.',
   });

@@ -1,4 +1,4 @@
-import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
+import { type Advice, type Finding, type ReportFinding, toYamlSnippet } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import { isSameKind } from '../../../base/kube/identity.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
@@ -179,7 +179,7 @@ const canRouterSplitRoute = (context: RuleContext, object: KubeObject): boolean 
  * Suggests a `route` input that includes the bypassing routes. Returns null if none of them can be split together with
  * the current routes.
  */
-const formatRouteListAdvice = (context: RuleContext, bypassRoutes: readonly KubeObject[]): string | null => {
+const formatRouteListAdvice = (context: RuleContext, bypassRoutes: readonly KubeObject[]): Advice | null => {
   const { routes } = context.target;
   const splittableRoutes = bypassRoutes.filter((object) => canRouterSplitRoute(context, object));
   if (routes.length === 0 || splittableRoutes.length === 0) return null;
@@ -193,7 +193,7 @@ const formatRouteListAdvice = (context: RuleContext, bypassRoutes: readonly Kube
     splittableRoutes.length === bypassRoutes.length
       ? 'List all routes to split all traffic'
       : 'Only some of them can be split together with the route';
-  return `${heading}:\nroute: |\n${lines.join('\n')}`;
+  return { advice: `${heading}:`, snippet: toYamlSnippet('route: |', ...lines) };
 };
 
 const reportBypassingIngresses = (
@@ -205,9 +205,8 @@ const reportBypassingIngresses = (
   report('bypass-ingress', {
     ...buildBypassFindingLocation(context.target, bypassRoutes),
     message: `${formatObjectNames(bypassRoutes)} ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, bypassing the route. ${UNSPLIT_TRAFFIC_NOTE}`,
-    advice:
-      formatRouteListAdvice(context, bypassRoutes) ??
-      'Move its hosts and paths to the route, or accept that these users stay on stable during the release.',
+    advice: 'Move its hosts and paths to the route, or accept that these users stay on stable during the release.',
+    ...formatRouteListAdvice(context, bypassRoutes),
   });
 };
 
@@ -220,9 +219,8 @@ const reportBypassingRoutes = (
   report('bypass-route', {
     ...buildBypassFindingLocation(context.target, bypassRoutes),
     message: `${formatObjectNames(bypassRoutes)} also ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, but ${bypassRoutes.length === 1 ? 'is' : 'are'} not listed in \`route\`. That traffic stays on stable until promotion.`,
-    advice:
-      formatRouteListAdvice(context, bypassRoutes) ??
-      'Routes can only be split together if they point to the released Service and use the same router.',
+    advice: 'Routes can only be split together if they point to the released Service and use the same router.',
+    ...formatRouteListAdvice(context, bypassRoutes),
   });
 };
 

@@ -93,7 +93,7 @@ const checkProgressDeadline = ({ spec, target }: CheckContext, report: ReportFin
 const checkRevisionHistoryLimit = ({ target }: CheckContext, report: ReportFinding, stable: Deployment): void => {
   if (asBuiltInKind('Deployment', stable.object).spec?.revisionHistoryLimit !== 0) return;
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
-  const message = `${where} has revisionHistoryLimit: 0, so \`command: rollback\` will not find a previous version after this release.`;
+  const message = `${where} has revisionHistoryLimit: 0, so the \`rollback\` command will not find a previous version after this release.`;
   report('revision-history-zero', { where, message, advice: 'Set revisionHistoryLimit to 1 or more.' });
 };
 

@@ -35,7 +35,7 @@ export const ROLLBACK_ON_FAILURE_FLAGS: readonly string[] = ['--atomic', '--roll
 const USE_INPUTS_ADVICE = 'Helm uses the cluster of the inputs `kubeconfig` and `context`. Set it there';
 const UNSUPPORTED_FLAGS: readonly (readonly [RegExp, advice: string])[] = [
   [/^--kube/, USE_INPUTS_ADVICE],
-  [/^--(?:dry-run|hide-secret)$/, 'For a dry run, use `command: plan`'],
+  [/^--(?:dry-run|hide-secret)$/, 'For a dry run, use the `plan` command'],
   [/^--help$/, 'Remove it'],
 ];
 

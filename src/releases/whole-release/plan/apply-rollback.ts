@@ -95,7 +95,7 @@ const checkUnknownObjects = (
   restored: readonly KubeObject[],
   report: ReportFinding,
 ): void => {
-  const advice = 'Release the earlier commit with `command: run`';
+  const advice = 'Release the earlier commit with the `run` command';
   for (const { ref, live } of unknownObjects) {
     if (ref.kind === DEPLOYMENT.kind && listNamedDeployments(spec).includes(ref.name) && hadCanary(record, ref)) {
       const where = formatObjectRef(ref);

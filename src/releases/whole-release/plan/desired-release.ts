@@ -44,8 +44,8 @@ export const loadDesiredRelease = async (
       return spec.groupDeployments === undefined ? ok(null) : problem([buildReleasedApartFinding([spec.deployment])]);
     if (record.via !== 'helm') return buildRollbackFromRecord(planning, record, report);
     const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
-    const message = 'Helm made the last release, and this step has no `helm` input';
-    const advice = `Add \`helm: upgrade ${release}\` to this step`;
+    const message = 'Helm made the last release, and `helm` is not set';
+    const advice = `Set \`helm\` to \`upgrade ${release}\``;
     return problem([createFinding('rollback-needs-helm', { where: 'helm', message, advice })]);
   }
   const source = await wholeRelease.loadSource(namespace);

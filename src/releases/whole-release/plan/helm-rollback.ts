@@ -196,7 +196,7 @@ export const loadHelmRollback = async (
   if (!revisions.ok) return revisions;
   if (revisions.value === null) {
     const message = `The Helm release ${releaseName} has no earlier successful revision`;
-    const advice = 'Release the earlier version with `command: run`';
+    const advice = 'Release the earlier version with the `run` command';
     return problem([createFinding('rollback-no-helm-revision', { where: 'helm', message, advice })]);
   }
   const current = await wholeRelease.readRevision(helm, revisions.value.currentRevision);

@@ -33,7 +33,7 @@ const buildKindPermission = (type: NamespacedKind, verbs: readonly string[], why
 });
 
 const ROLLBACK_RECORD_PERMISSION: Permission = {
-  ...buildKindPermission(SECRET, [], 'store what `command: rollback` restores'),
+  ...buildKindPermission(SECRET, [], 'store what the `rollback` command restores'),
   optional: ['get', 'create'],
 };
 const LIST_CLAIMS_PERMISSION: Permission = {

@@ -152,11 +152,11 @@ export const planPruning = async (
   if (neededRefs.length > 0) keptByReason.set('an object that stays needs that', neededRefs);
   for (const [reason, refs] of keptByReason) {
     const message = `\`prune\` does not delete ${formatObjectNames(refs)}, because ${reason}`;
-    const advice = `If that is not needed after the promotion, run:\n${formatDeleteCommands(refs)}`;
-    report('prune-keeps-object', { where: 'prune', message, advice });
+    const advice = 'If that is not needed after the promotion, run:';
+    report('prune-keeps-object', { where: 'prune', message, advice, snippet: formatDeleteCommands(refs) });
   }
   for (const { kind, name } of keptConfig) {
-    const message = `${kind} ${name} stays until the next release, because \`command: rollback\` needs it`;
+    const message = `${kind} ${name} stays until the next release, because the \`rollback\` command needs it`;
     report('prune-keeps-previous-config', { where: 'prune', message });
   }
   return ok({ deleted: [...obsoleteRefs.values()].filter((ref) => !neededRefs.includes(ref)), keptConfig });

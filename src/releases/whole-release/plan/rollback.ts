@@ -96,8 +96,10 @@ export const planRollbackDeletions = async (
   const deleted = created.map(({ ref }) => ref).filter((ref) => !keptObjects.includes(ref));
   const skippedAction = `delete ${formatObjectNames(keptObjects)}, which may hold data or be in use`;
   const subject = spec.command === 'rollback' ? 'rollback' : 'release';
-  const advice = `If they are not needed once the ${subject} is complete, run:\n${formatDeleteCommands(keptObjects)}`;
-  if (keptObjects.length > 0) report('rollback-incomplete', { ...aboutSkippedAction(skippedAction, subject), advice });
+  const advice = `If they are not needed once the ${subject} is complete, run:`;
+  const snippet = formatDeleteCommands(keptObjects);
+  if (keptObjects.length > 0)
+    report('rollback-incomplete', { ...aboutSkippedAction(skippedAction, subject), advice, snippet });
   // A route goes before its Service, and a workload before its config.
   return ok({ deleted: deleted.toReversed(), keptObjects });
 };
@@ -105,7 +107,7 @@ export const planRollbackDeletions = async (
 export const checkRollbackRestoresSomething = ({ plan, hasChanges }: WholeReleasePlan, report: ReportFinding): void => {
   if (plan.undoneDigest === undefined || hasChanges || plan.changes.length > 0) return;
   const message = 'The rollback cannot undo any change of the last release';
-  const advice = 'Release the earlier commit with `command: run`';
+  const advice = 'Release the earlier commit with the `run` command';
   report('rollback-restores-nothing', { where: 'command', message, advice });
 };
 

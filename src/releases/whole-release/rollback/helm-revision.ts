@@ -111,7 +111,11 @@ export const correctRevisionObjects = async (
     if (corrected === manifest || isEditable) return ok([corrected]);
     const message = `\`helm rollback\` could lose data of ${formatObjectName(ref)}, and Helm's storage cannot be read to prevent that`;
     return problem([
-      createFinding('helm-failed', { where: 'helm', message, advice: 'Release the earlier image with `command: run`' }),
+      createFinding('helm-failed', {
+        where: 'helm',
+        message,
+        advice: 'Release the earlier image with the `run` command',
+      }),
     ]);
   };
   return concatResultLists(await mapInBatches(targetObjects, correctObject));

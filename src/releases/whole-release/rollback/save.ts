@@ -79,7 +79,7 @@ const saveEntries = async (
   const ref = buildRollbackRecordRef(stable, rolloutId);
   const reportFailure = (error: CallProblem): TaskResult => {
     if (!isRefusal(error)) return toTaskError(ref, error);
-    const note = `Could not store the rollback record, so \`command: rollback\` will restore only stable's pod template. It needs \`create\` on Secrets and ConfigMaps (${error.message})`;
+    const note = `Could not store the rollback record, so the \`rollback\` command will restore only stable's pod template. It needs \`create\` on Secrets and ConfigMaps (${error.message})`;
     return { kind: 'done', note };
   };
   const owners = await readRecordOwners(context);

@@ -2,6 +2,7 @@
 // If the run is killed, the next run applies the remaining differences.
 
 import { sleepUncancelled } from '../../../base/calls/retry.ts';
+import type { Snippet } from '../../../base/findings/finding.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../../../base/model/journal.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import {
@@ -24,7 +25,7 @@ export interface DirectReleaseOptions {
   readonly cancelSignal: AbortSignal;
   readonly checkLockLoss: LockLossCheck;
   readonly timeoutMs: Ms;
-  readonly warn: (text: string) => void;
+  readonly warn: (text: string, snippet?: Snippet) => void;
   /** Set if only stable's pod template is released. */
   readonly podTemplate?: UnknownRecord | undefined;
 }
@@ -67,9 +68,9 @@ const runReleaseTasksUntilDone = async (
     progress = taskRun.progress;
     if (result.kind === 'failed')
       return { stopReason: appendUnfinishedTasksToFailureReason(result.reason, remainingTasks), progress };
-    if (result.kind === 'done' && result.note !== undefined) options.warn(result.note);
+    if (result.kind === 'done' && result.note !== undefined) options.warn(result.note, result.snippet);
     if (remainingTasks.length === 0) return { stopReason: null, progress };
-    if (isCancelled()) return stop('cancelled', 'The workflow run was cancelled', remainingTasks);
+    if (isCancelled()) return stop('cancelled', 'The run was cancelled', remainingTasks);
     if (result.kind === 'done') continue;
     if (result.kind === 'waiting') lastResponseAt = clock.now();
     if (clock.now() - lastResponseAt >= API_OUTAGE_TIMEOUT_MS)

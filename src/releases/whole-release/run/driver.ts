@@ -1,6 +1,7 @@
 // Runs the tasks of a release with the `helm`, `apply` or `migrations` input, such as a migration or the Helm upgrade.
 // The rollout's reconcile loop calls this code and saves the progress.
 
+import { toStoredWarning } from '../../../base/findings/finding.ts';
 import { hasHashedEnvValues, withEnvValuesRestored } from '../../../base/kube/env-digests.ts';
 import { DEPLOYMENT, type KubeObject } from '../../../base/kube/objects.ts';
 import { createObjectRef } from '../../../base/kube/refs.ts';
@@ -56,7 +57,11 @@ const convertTaskResultToWriteOutcome = (
     advanced: { progress, waitingFor: null, ...extraFields },
   });
   if (result.kind === 'done')
-    return buildDoneOutcome(progress, result.template === undefined ? {} : { template: result.template }, result.note);
+    return buildDoneOutcome(
+      progress,
+      result.template === undefined ? {} : { template: result.template },
+      result.note && toStoredWarning(result.note, result.snippet),
+    );
   if (result.kind === 'waiting')
     return buildDoneOutcome(progress, { waitingFor: result.why, remainingMs: result.remainingMs });
   if (result.kind === 'unreachable') return { kind: 'failed', code: 'cluster-unreachable', reason: result.why };
@@ -156,7 +161,9 @@ export const createWholeReleaseDriver = (wholeRelease: WholeRelease): WholeRelea
         helm?.rollbackTo === undefined
           ? (await loadChartOrManifestsMatchingPlan(context)) !== null
           : findHelmClientForPlannedRelease(context) !== null;
-      return hasFiles ? null : `${describeMissingFiles(context)}. Add the input, and check out the same commit`;
+      return hasFiles
+        ? null
+        : `${describeMissingFiles(context)}. Set it as that release did, and check out the same commit`;
     },
   };
 };

@@ -109,7 +109,7 @@ export interface WholeReleaseOptions
 
 const NO_INPUTS_FINDING: Finding = createFinding('apply-unreadable', {
   where: 'apply',
-  message: 'This job has no `helm`, `apply` or `migrations` input',
+  message: 'This run has no `helm`, `apply` or `migrations` input',
 });
 
 export const createWholeRelease = ({

@@ -128,7 +128,7 @@ export const loadHelmChart = async (
   const { unsetVariables, args, hasFlag } = helm.command;
   if (unsetVariables.length > 0) {
     const message = `The variable ${[...new Set(unsetVariables)].join(', ')} is not set`;
-    const advice = 'Set it under `env` of this step';
+    const advice = 'Set it as an environment variable';
     return problem([createFinding('helm-arguments', { where: 'helm', message, advice })]);
   }
   const inputs = await helm.readInputs();

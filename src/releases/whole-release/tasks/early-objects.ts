@@ -1,4 +1,6 @@
 // Creates the new objects that the canary needs before it starts, or adopts those that a rejected release has left.
+
+import { type Snippet, toShellSnippet } from '../../../base/findings/finding.ts';
 import { getApiGroup, getObjectAnnotation, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { ObjectChange } from '../../../base/model/whole-release.ts';
@@ -127,15 +129,14 @@ export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }
 });
 
 /** Formats one `kubectl delete` command for each namespace. The name of a Role can contain any character. */
-export const formatDeleteCommands = (refs: readonly ObjectRef[]): string => {
+export const formatDeleteCommands = (refs: readonly ObjectRef[]): Snippet => {
   const formatKubectlResource = (ref: ObjectRef): string =>
     quoteShellWord(`${[ref.kind.toLowerCase(), getApiGroup(ref)].filter(Boolean).join('.')}/${ref.name}`);
-  return [...Map.groupBy(refs.slice(0, MAX_OBJECTS_IN_COMMAND), ({ namespace }) => namespace)]
-    .map(
-      ([namespace, group]) =>
-        `kubectl delete ${namespace === '' ? '' : `--namespace ${namespace} `}${group.map(formatKubectlResource).join(' ')}`,
-    )
-    .join('\n');
+  const commands = [...Map.groupBy(refs.slice(0, MAX_OBJECTS_IN_COMMAND), ({ namespace }) => namespace)].map(
+    ([namespace, group]) =>
+      `kubectl delete ${namespace === '' ? '' : `--namespace ${namespace} `}${group.map(formatKubectlResource).join(' ')}`,
+  );
+  return toShellSnippet(...commands);
 };
 
 export const formatObjectNames = (refs: readonly Pick<ObjectRef, 'kind' | 'name'>[]): string => {

@@ -189,7 +189,7 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
 
   const helm = findHelmClientForPlannedRelease(context);
   if (helm === null) {
-    const text = `The run ended before Helm had finished, and this job has no \`helm\` input for ${release}. Run the workflow again`;
+    const text = `The run ended before Helm had finished, and this run has no \`helm\` input for ${release}. Run again`;
     return createTaskFailure('promote-failed', text);
   }
   const history = await loadHelmHistory(helm);
@@ -285,7 +285,7 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   if (helm === null)
     return createTaskFailure(
       'promote-failed',
-      'Helm may have applied a part of the release, and this job has no `helm` input to roll it back',
+      'Helm may have applied a part of the release, and this run has no `helm` input to roll it back',
     );
   const history = await loadHelmHistory(helm);
   if (!history.ok) return history.problem;

@@ -183,7 +183,7 @@ const removeNewObjects = async (context: TaskContext, earlyRefs: readonly Object
   if (undeleted.length > 0) text += `Could not delete ${formatObjectNames(undeleted)}. `;
   if (context.hasPassed) return { kind: 'done', note: `${text}They are left to your deploy command` };
   text += 'The next release adopts them. If nothing needs them, this removes them with their data:';
-  return { kind: 'done', note: `${text}\n${formatDeleteCommands(remainingRefs.toReversed())}` };
+  return { kind: 'done', note: text, snippet: formatDeleteCommands(remainingRefs.toReversed()) };
 };
 
 export const listUndoEarlyWritesTasks = (context: TaskContext): readonly Task[] => {

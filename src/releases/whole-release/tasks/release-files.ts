@@ -32,7 +32,7 @@ type ReleaseContext = Pick<TaskContext, 'wholeRelease' | 'plan' | 'stable'>;
 const MAX_GENERATED_BYTES = 64 * 1024 * 1024;
 
 export const describeMissingFiles = ({ plan }: Pick<TaskContext, 'plan'>): string =>
-  `This job does not have the same \`${plan.via === 'followers' ? 'migrations' : plan.via}\` input and files as the job that started the rollout`;
+  `This run does not have the same \`${plan.via === 'followers' ? 'migrations' : plan.via}\` input and files as the run that started the rollout`;
 
 /**
  * Returns the Helm client if this workflow job's `helm` input names the planned Helm release. Returns null otherwise,

@@ -1,4 +1,6 @@
 // How a task of a whole release ends.
+
+import type { Snippet } from '../../../base/findings/finding.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
@@ -10,7 +12,13 @@ export type TaskResult =
    * The task finished. If `failure` is set, the release continues but will end as failed. If `template` is set, it is
    * stable's pod template as Helm wrote it.
    */
-  | { readonly kind: 'done'; readonly note?: string; readonly failure?: Reason; readonly template?: Json }
+  | {
+      readonly kind: 'done';
+      readonly note?: string;
+      readonly snippet?: Snippet;
+      readonly failure?: Reason;
+      readonly template?: Json;
+    }
   /** The task gives up after `remainingMs`, which is unset if it has no limit of its own. */
   | { readonly kind: 'waiting'; readonly why: string; readonly remainingMs?: Ms }
   /** The task failed. `undoes` means that stable still has the old version, so the promotion is undone. */

@@ -122,7 +122,7 @@ const verifyTraffic = async (context: TaskContext, check: TrafficCheck, elapsedM
   if (undone.length === 0) {
     if (elapsedMs < UNREADY_GRACE_MS && listCheckedPaths(check, live.value).some(hasOnlyUnreadyPods))
       return { kind: 'waiting', why: 'a ready pod behind each Service', remainingMs: UNREADY_GRACE_MS - elapsedMs };
-    const advice = 'Correct that object, or release files in which it is correct with `skip-analysis: true`';
+    const advice = 'Correct that object, or release files in which it is correct with `skip-analysis`';
     return createTaskFailure('release-incomplete', `${faults[0]}. ${advice}`);
   }
 

@@ -3,7 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/639
 base: [deployment, service, httproute]
 ends: rejected stable-not-healthy
 rules: [stable-not-ready]
-shows: ["release it with `skip-analysis: true`"]
+shows: ["`skip-analysis`"]
 ---
 kind: Deployment
 spec:

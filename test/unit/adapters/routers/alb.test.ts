@@ -35,7 +35,7 @@ const runCheck = (snapshot: ClusterSnapshot, changes = {}) =>
   albRouter.check(driver.read(snapshot), { ...target, ...changes });
 
 describe('an ALB Ingress path without an action', () => {
-  const getAdvice = (ingress: KubeObject): string => runCheck(buildAlbSnapshot(ingress))[0]?.advice ?? '';
+  const getAdvice = (ingress: KubeObject): string => runCheck(buildAlbSnapshot(ingress))[0]?.snippet?.text ?? '';
 
   test("suggests an action annotation that keeps the path's numeric or named port", () => {
     const getSuggestedAction = (port: number | string): unknown => {
@@ -62,8 +62,8 @@ describe('an ALB Ingress path without an action', () => {
     expect(formatRouteFindingLine(first)).toMatch(
       /alb-no-action .*paths\[0\].*spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/,
     );
-    expect(first?.advice).toContain('actions.checkout: ');
-    expect(second?.advice).toContain('actions.checkout-9000: ');
+    expect(first?.snippet?.text).toContain('actions.checkout: ');
+    expect(second?.snippet?.text).toContain('actions.checkout-9000: ');
   });
 
   test('accepts the Ingress once the suggested action annotation is applied', () => {

@@ -195,7 +195,7 @@ describe('other settings that F5 NGINX treats differently for splits than for an
     expect(note).toMatchObject({
       rule: 'f5-trailing-slash',
       severity: 'note',
-      advice: expect.stringContaining(redirectRoute.action.redirect.url),
+      snippet: { text: expect.stringContaining(redirectRoute.action.redirect.url) },
     });
     expect(runCheck([redirectRoute, { path: '/pay/', action: buildPassAction('main') }])).toEqual([]);
   });

@@ -85,8 +85,8 @@ describe('RBAC permissions on routes', () => {
 
     expect(more).toEqual([]);
     expect(finding).toMatchObject({ rule: 'rbac-missing', message: expect.stringContaining('splits: create') });
-    expect(finding?.advice).toContain('resources: ["splits"], verbs: [create]');
-    expect(finding?.advice).not.toContain('leases');
+    expect(finding?.snippet?.text).toContain('resources: ["splits"], verbs: [create]');
+    expect(finding?.snippet?.text).not.toContain('leases');
   });
 
   test('reports a missing permission on a named route, and does not ask for `list`', async () => {

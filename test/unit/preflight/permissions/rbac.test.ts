@@ -44,11 +44,8 @@ const runRbacCheck = async ({
   return checkRbacPermissions(reviewingCluster, PERMISSIONS, namespace, createSignal());
 };
 
-/** Parses the YAML documents below the first line of a finding's advice. */
-const parseAdviceYaml = (
-  { advice }: Finding | { readonly advice: null } = { advice: null },
-): readonly Record<string, unknown>[] =>
-  parseAllDocuments((advice ?? '').split('\n').slice(1).join('\n')).map((document) => document.toJS());
+const parseAdviceYaml = (finding?: Finding): readonly Record<string, unknown>[] =>
+  parseAllDocuments(finding?.snippet?.text ?? '').map((document) => document.toJS());
 
 describe('checkRbacPermissions', () => {
   test('reports nothing if all RBAC permissions are granted', async () => {
@@ -78,14 +75,14 @@ describe('checkRbacPermissions', () => {
     const findings = await runRbacCheck({ allowed: () => false, user: 'octocat' });
 
     expect(findings).toHaveLength(1);
-    expect(findings[0]?.advice).toContain('verbs: [watch] } # optional: see the pods');
+    expect(findings[0]?.snippet?.text).toContain('verbs: [watch] } # optional: see the pods');
     expect(parseAdviceYaml(findings[0])[1]).toMatchObject({ subjects: [{ kind: 'User', name: 'octocat' }] });
   });
 
   test('uses a placeholder subject in the RoleBinding if the user is unknown', async () => {
     const [finding] = await runRbacCheck({ allowed: () => false });
 
-    expect(finding?.advice).toMatch(/# .*kubeconfig/);
+    expect(finding?.snippet?.text).toMatch(/# .*kubeconfig/);
     expect(parseAdviceYaml(finding)[1]).toMatchObject({ subjects: [{ name: 'YOUR-ACCOUNT' }] });
   });
 
@@ -93,7 +90,7 @@ describe('checkRbacPermissions', () => {
     const findings = await runRbacCheck({ allowed: () => false, user: 'system:anonymous' });
 
     expect(findings).toMatchObject([{ rule: 'rbac-anonymous', code: 'forbidden' }]);
-    expect(findings[0]?.advice).not.toContain('Role');
+    expect(findings[0]?.snippet).toBeUndefined();
   });
 
   test('reports a missing namespace, and suggests a similar name', async () => {

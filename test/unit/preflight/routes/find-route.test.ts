@@ -1,10 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Finding } from '../../../../src/base/findings/finding.ts';
 import { getApiGroup, type KubeObject, type Permission } from '../../../../src/base/kube/objects.ts';
 import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../../src/base/ports/traffic-router.ts';
 import type { UnsupportedRouter } from '../../../../src/base/ports/unsupported-router.ts';
-import { splitAdviceIntoTextAndSnippet } from '../../../../src/base/util/advice.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { listRoutePermissions } from '../../../../src/preflight/permissions/target-permissions.ts';
 import { chooseRoute } from '../../../../src/preflight/routes/choose-route.ts';
@@ -146,9 +144,6 @@ const chooseRouteInCluster = (cluster: FakeCluster) =>
     createUnabortedSignal(),
   );
 
-const getAdviceSnippet = (finding: Finding | null): string =>
-  splitAdviceIntoTextAndSnippet(finding?.advice ?? '').snippet;
-
 describe('route auto-detection', () => {
   test('finds the only route with one discovery call, and one list call per served kind', async () => {
     const absent = [...UNSUPPORTED_KINDS, { apiVersion: 'gw.example/v1', plural: 'grpcroutes' }];
@@ -248,7 +243,7 @@ describe('route auto-detection', () => {
 
     expect(problem).toMatchObject({ rule: 'route-ambiguous', code: 'ambiguous-route' });
     expect(problem?.message).toEqual(stringContainingInOrder('httproute/checkout, httproute/internal'));
-    expect(getAdviceSnippet(problem)).toBe('route: |\n  httproute/checkout\n  httproute/internal');
+    expect(problem?.snippet?.text).toBe('route: |\n  httproute/checkout\n  httproute/internal');
   });
 
   describe('a route kind with `yields`', () => {
@@ -299,7 +294,7 @@ describe('route auto-detection', () => {
   test('suggests a separate `route` block for each router, because a rollout uses only one', async () => {
     const { problem } = await runChooseRoute({ objects: [buildHttpRoute('checkout'), buildIngress('public', 'alb')] });
 
-    expect(getAdviceSnippet(problem)).toBe('route: |\n  httproute/checkout\n# or\nroute: |\n  alb/public');
+    expect(problem?.snippet?.text).toBe('route: |\n  httproute/checkout\n# or\nroute: |\n  alb/public');
   });
 
   test('explains that two `route` values name the same Ingress if two routers accept it', async () => {

@@ -214,7 +214,7 @@ describe('a route that a GitOps tool manages', () => {
       code: 'owned-by-controller',
       where: 'HTTPRoute shop/checkout',
     });
-    return { message: finding?.message, yaml: parse(finding?.advice ?? '') as unknown };
+    return { message: finding?.message, yaml: parse(finding?.snippet?.text ?? '') as unknown };
   };
 
   test('omits the 2s wait for a GitOps revert if the router adds no canary backend at weight 0', () => {
@@ -354,7 +354,7 @@ describe('a HorizontalPodAutoscaler that the rollout holds and a GitOps tool man
       severity: 'warning',
       where: 'HorizontalPodAutoscaler shop/checkout',
     });
-    expect(parse(finding?.advice ?? '')).toMatchObject({
+    expect(parse(finding?.snippet?.text ?? '')).toMatchObject({
       spec: { ignoreDifferences: [{ group: 'autoscaling', jsonPointers: ['/spec/minReplicas'] }] },
     });
   });

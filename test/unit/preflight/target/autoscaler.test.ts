@@ -59,8 +59,8 @@ describe('checkAutoscalerRbac', () => {
       code: 'autoscaler',
       message: stringContainingInOrder('shop', 'horizontalpodautoscalers: patch, delete'),
     });
-    expect(finding?.advice).toContain('resources: ["horizontalpodautoscalers"], verbs: [patch, delete] }');
-    expect(finding?.advice).toContain('kind: RoleBinding');
+    expect(finding?.snippet?.text).toContain('resources: ["horizontalpodautoscalers"], verbs: [patch, delete] }');
+    expect(finding?.snippet?.text).toContain('kind: RoleBinding');
   });
 
   test('needs only get and patch on a KEDA ScaledObject', async () => {

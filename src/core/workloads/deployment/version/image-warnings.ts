@@ -1,6 +1,6 @@
 // Warns about likely mistakes in the released images.
 
-import type { ReportFinding } from '../../../../base/findings/finding.ts';
+import { type ReportFinding, toShellSnippet } from '../../../../base/findings/finding.ts';
 import type { ContainerEntry, Deployment } from '../../../../base/kube/deployment.ts';
 import { getImageRepository, hasMovingTag, isSameImage, withoutImageDigest } from '../../../../base/kube/image-name.ts';
 import { serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
@@ -89,11 +89,11 @@ const checkWorkersStayingOnOldImage = (
     staleWorkers.push({ name: worker.name, command });
   }
 
-  const adviceIntro = "After promotion, copy stable's image:";
+  const advice = "After promotion, copy stable's image:";
   if (staleWorkers.length <= MAX_SEPARATE_WORKER_WARNINGS) {
     for (const { name, command } of staleWorkers) {
       const message = `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`;
-      report('image-worker-left-behind', { where: 'image', message, advice: `${adviceIntro}\n${command}` });
+      report('image-worker-left-behind', { where: 'image', message, advice, snippet: toShellSnippet(command) });
     }
     return;
   }
@@ -101,8 +101,7 @@ const checkWorkersStayingOnOldImage = (
   if (staleWorkers.length > MAX_LISTED_COMMANDS)
     commands.push(`# and ${staleWorkers.length - MAX_LISTED_COMMANDS} more`);
   const message = `${staleWorkers.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${formatNameList(staleWorkers.map(({ name }) => name))}.`;
-  const advice = [adviceIntro, ...commands].join('\n');
-  report('image-worker-left-behind', { where: 'image', message, advice });
+  report('image-worker-left-behind', { where: 'image', message, advice, snippet: toShellSnippet(...commands) });
 };
 
 const checkMutableImageTags = (images: readonly ContainerImage[], report: ReportFinding): void => {

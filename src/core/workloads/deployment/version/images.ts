@@ -1,7 +1,7 @@
 // Assigns the released images to containers, and reports containers that use a released repository but do not get the
 // new image.
 
-import { type Finding, type ReportFinding, reportTo } from '../../../../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo, toYamlSnippet } from '../../../../base/findings/finding.ts';
 import type { ContainerEntry, Deployment } from '../../../../base/kube/deployment.ts';
 import { getImageRepository, hasMovingTag, isSameImage } from '../../../../base/kube/image-name.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
@@ -37,11 +37,12 @@ const chooseContainer = (deployment: ContainerOwner, change: ImageChange, report
   if (firstCandidate !== undefined && others.length === 0) return firstCandidate.name;
   const formatAssignment = ({ name }: ContainerEntry): string => `${name}=${change.image}`;
   const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${appContainers.length} containers (${containerList}), so \`image\` must specify the container.`;
+  const snippet = toYamlSnippet('image: |', ...sameRepository.map((container) => `  ${formatAssignment(container)}`));
   const advice =
     sameRepository.length > 1
-      ? `To update all containers that use this repository, set:\nimage: |\n${sameRepository.map((container) => `  ${formatAssignment(container)}`).join('\n')}`
-      : appContainers.map(formatAssignment).join(' or ');
-  report('image-container-ambiguous', { where: 'image', message, advice });
+      ? { advice: 'To update all containers that use this repository, set:', snippet }
+      : { advice: appContainers.map(formatAssignment).join(' or ') };
+  report('image-container-ambiguous', { where: 'image', message, ...advice });
   return null;
 };
 
@@ -156,7 +157,8 @@ export const checkContainersMissingReleasedImage = (
     if (staleContainers.length === 0) continue;
     const lines = [released, ...staleContainers].map(({ name }) => `  ${name}=IMAGE`);
     const message = `In Deployment ${stable.name}, the ${staleContainers.map(describeContainerImage).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
-    const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
-    report('image-container-left-behind', { where: 'image', message, advice });
+    const advice = 'To release them together, list each container:';
+    const snippet = toYamlSnippet('image: |', ...lines);
+    report('image-container-left-behind', { where: 'image', message, advice, snippet });
   }
 };

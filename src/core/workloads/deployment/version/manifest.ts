@@ -34,7 +34,7 @@ const checkManifestNamespace = (
   if (manifest.namespace === null || manifest.namespace === namespace) return;
   const where = formatManifestPosition(manifest, manifest.positions.namespace);
   const message = `The manifest puts Deployment ${deployment} in namespace ${manifest.namespace}, but the release targets ${namespace}.`;
-  const advice = `Set \`namespace: ${manifest.namespace}\`, or change the manifest.`;
+  const advice = `Set \`namespace\` to \`${manifest.namespace}\`, or change the manifest.`;
   report('manifest-namespace-mismatch', { where, message, advice });
 };
 

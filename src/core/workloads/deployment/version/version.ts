@@ -41,7 +41,7 @@ const formatStableDeploymentName = ({ request }: Discovery): string =>
 const reportNoPreviousRevision = (discovery: Discovery, stable: Deployment, report: ReportFinding): void => {
   const where = formatStableDeploymentName(discovery);
   const keepsNoHistory = asBuiltInKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
-  const baseAdvice = 'Release the previous image with `command: run`';
+  const baseAdvice = 'Release the previous image with the `run` command';
   const message = keepsNoHistory
     ? `${where} has revisionHistoryLimit: 0, so there is no ReplicaSet of a previous version.`
     : `${where} has no earlier ReplicaSet with a different pod template.`;
@@ -84,7 +84,7 @@ const reportLabelsChanged = (discovery: Discovery, message: string, report: Repo
     advice:
       discovery.request.newVersion.kind === 'manifest'
         ? 'Keep this pod template label at its current value in the cluster.'
-        : 'Release the previous image with `command: run`, which keeps the current labels.',
+        : 'Release the previous image with the `run` command, which keeps the current labels.',
   });
 
 /**

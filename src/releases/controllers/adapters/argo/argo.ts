@@ -112,10 +112,10 @@ const checkRolloutIsReady = (variant: ArgoVariant, snapshot: ControllerSnapshot,
   const invalidSpecMessage = findInvalidSpecMessage(snapshot.object);
   if (invalidSpecMessage !== null) {
     const message = `${variant.title} reports an invalid spec: ${invalidSpecMessage}`;
-    report('argo-invalid-spec', { where, message, advice: 'Fix the Rollout, then re-run the job' });
+    report('argo-invalid-spec', { where, message, advice: 'Fix the Rollout, then run again' });
   } else if (getCurrentPodHash(snapshot.object) === '') {
     const message = `${variant.title} has not reconciled Rollout ${snapshot.ref.name} yet`;
-    const advice = 'Check that the controller is running, then re-run the job';
+    const advice = 'Check that the controller is running, then run again';
     report('controller-not-ready', { where, message, advice });
   } else {
     checkWorkloadRef(snapshot, report);

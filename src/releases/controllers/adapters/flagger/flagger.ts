@@ -99,7 +99,7 @@ const checkCanaryReadyForRelease = (snapshot: ControllerSnapshot, report: Report
     report('controller-target-kind', { where, message, advice: 'Release it without this action' });
   } else if (/^(?:|Initializing|Terminat.*)$/.test(getCanaryPhase(snapshot))) {
     const message = `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${toSanitizedLine(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`;
-    report('controller-not-ready', { where, message, advice: 'Re-run the job when the phase is Initialized' });
+    report('controller-not-ready', { where, message, advice: 'Run again when the phase is Initialized' });
   } else if (hasPromotionFailed(snapshot)) {
     const message = 'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
     const advice = `Fix ${getPrimaryDeploymentRef(snapshot).name}, and set the next image manually`;

@@ -50,7 +50,7 @@ test.each([
   ['azure', 'a.westeurope.cloudapp.azure.com'],
 ])('lets only the workflow, not the config file, send %s credentials to %s', (cloud, host) => {
   expect(parseLoginOrMessages({ 'prometheus-login': cloud }, `prometheus: https://${host}`)).toContain(
-    'set `prometheus` in the workflow',
+    'set `prometheus` as an input',
   );
   expect(parseLoginOrThrow(cloud, `https://${host}`).providerOrigin).toBe(`https://${host}`);
 });

@@ -216,7 +216,7 @@ describe('pre-flight checks of a sibling route', () => {
         metadata: { ...buildSiblingSplitRoute(0).metadata, deletionTimestamp: '2026-03-01T10:00:00Z' },
       },
       'is still being deleted',
-      'Re-run the job',
+      'Run again',
     ],
   ])(
     'rejects an existing object with the sibling route’s name that %s, and gives advice',

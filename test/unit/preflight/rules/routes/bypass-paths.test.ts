@@ -116,9 +116,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
 
     expect(findings.map(({ where }) => where)).toEqual(['GRPCRoute grpc', 'Ingress admin']);
     expect(findings[0]?.advice).toMatch(/released/);
-    expect(findings[1]?.advice).toBe(
-      'List all routes to split all traffic:\nroute: |\n  nginx/checkout\n  nginx/admin',
-    );
+    expect(findings[1]?.snippet?.text).toBe('route: |\n  nginx/checkout\n  nginx/admin');
   });
 
   test('reports TLSRoutes and TCPRoutes that bypass the split', () => {
@@ -141,9 +139,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
 
     expect(summarizeFindings(findings)).toEqual(['warning ambiguous-route']);
     expect(formatRouteFindingLine(findings[0])).toMatch(/bypass-route .*HTTPRoute.*GRPCRoute.*`route`/);
-    expect(findings[0]?.advice).toBe(
-      'List all routes to split all traffic:\nroute: |\n  httproute/checkout\n  httproute/admin\n  grpcroute/calls',
-    );
+    expect(findings[0]?.snippet?.text).toBe('route: |\n  httproute/checkout\n  httproute/admin\n  grpcroute/calls');
   });
 
   test('explains that a route to a second Service cannot be split with the released one', () => {

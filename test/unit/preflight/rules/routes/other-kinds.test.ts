@@ -193,11 +193,7 @@ describe.each(nonIngressKinds.map((path) => [formatGroupKind(path.type), path] a
       });
 
       const block = `route: |\n  ${path.routePrefix}/checkout\n  ${path.routePrefix}/admin`;
-      expect(finding?.advice).toBe(
-        path.routePrefix === null
-          ? 'Routes can only be split together if they point to the released Service and use the same router.'
-          : `List all routes to split all traffic:\n${block}`,
-      );
+      expect(finding?.snippet?.text).toBe(path.routePrefix === null ? undefined : block);
     });
 
     test.each([
@@ -259,9 +255,7 @@ describe('bypassing routes that cannot be split', () => {
     );
 
     expect(finding?.message).toContain('HTTPRoute admin, IngressRoute old also send traffic to');
-    expect(finding?.advice).toBe(
-      'Only some of them can be split together with the route:\nroute: |\n  httproute/checkout\n  httproute/admin',
-    );
+    expect(finding?.snippet?.text).toBe('route: |\n  httproute/checkout\n  httproute/admin');
   });
 
   test('does not report an object that a controller generated from the split route', () => {

@@ -25,7 +25,7 @@ test("warns about a container left on the released repository's old image, and s
   expect(listImageFindings('app:2', 'docker.io/library/app:1')).toMatchObject([
     {
       ...buildRuleMatcher('image-container-left-behind', 'migrate', 'docker.io/library/app:1'),
-      advice: expect.stringMatching(/\nimage: \|\n {2}app=IMAGE\n {2}migrate=IMAGE$/),
+      snippet: { text: 'image: |\n  app=IMAGE\n  migrate=IMAGE' },
     },
   ]);
   expect(listImageFindings('app:2', 'app:2')).toEqual([]);
@@ -44,9 +44,9 @@ test('suggests `kubectl set image` for a worker on the same image, but not for o
   expect(findings).toMatchObject([
     {
       severity: 'warning',
-      advice: expect.stringContaining(
-        `kubectl -n shop set image deployment/worker jobs="$(kubectl -n shop get deployment/checkout -o jsonpath='{.spec.template.spec.containers[?(@.name=="app")].image}')"`,
-      ),
+      snippet: {
+        text: `kubectl -n shop set image deployment/worker jobs="$(kubectl -n shop get deployment/checkout -o jsonpath='{.spec.template.spec.containers[?(@.name=="app")].image}')"`,
+      },
     },
   ]);
 });
@@ -63,8 +63,8 @@ test('reports many workers in one warning, with ten commands and a count of the 
 
   expect(others).toEqual([]);
   expect(finding).toMatchObject(buildRuleMatcher('image-worker-left-behind', 12));
-  expect(finding?.advice?.match(/^kubectl /gm)).toHaveLength(10);
-  expect(finding?.advice).toMatch(/^# \D*2\D*$/m);
+  expect(finding?.snippet?.text.match(/^kubectl /gm)).toHaveLength(10);
+  expect(finding?.snippet?.text).toMatch(/^# \D*2\D*$/m);
 });
 
 test('warns about a worker that has a port but no Service', () => {
