@@ -1,8 +1,8 @@
-export const id = 10;
-export const ids = [10];
+export const id = 318;
+export const ids = [318];
 export const modules = {
 
-/***/ 28010:
+/***/ 94318:
 /***/ ((__unused_webpack___webpack_module__, __webpack_exports__, __webpack_require__) => {
 
 // ESM COMPAT FLAG
@@ -21,25 +21,27 @@ var clock = __webpack_require__(26302);
 var markdown_table = __webpack_require__(735);
 // EXTERNAL MODULE: ./lib/base/util/redact.js
 var redact = __webpack_require__(55189);
+// EXTERNAL MODULE: ./lib/config/text/credentials.js
+var credentials = __webpack_require__(99118);
 // EXTERNAL MODULE: ./lib/report/document.js
 var report_document = __webpack_require__(71509);
 // EXTERNAL MODULE: ./lib/report/escape.js
 var report_escape = __webpack_require__(72527);
 // EXTERNAL MODULE: ./lib/report/inline.js
 var inline = __webpack_require__(58849);
-// EXTERNAL MODULE: ./lib/config/text/credentials.js
-var credentials = __webpack_require__(99118);
 // EXTERNAL MODULE: ./lib/base/kube/objects.js
 var objects = __webpack_require__(22335);
 // EXTERNAL MODULE: ./lib/base/kube/owner.js
 var kube_owner = __webpack_require__(26672);
+// EXTERNAL MODULE: ./lib/base/util/quote.js
+var quote = __webpack_require__(91650);
 // EXTERNAL MODULE: ./lib/base/util/shape.js
 var shape = __webpack_require__(71183);
 // EXTERNAL MODULE: ./lib/config/text/durations.js
 var durations = __webpack_require__(88001);
 // EXTERNAL MODULE: ./lib/config/text/words.js
 var words = __webpack_require__(23281);
-;// CONCATENATED MODULE: ./lib/config/migrate/read/field.js
+;// CONCATENATED MODULE: ./lib/migrate/read/field.js
 
 
 
@@ -110,7 +112,7 @@ const getOwnProperty = (table, key) => Object.hasOwn(table, key) ? table[key] : 
 const parseFiniteNumber = (text) => text.trim() !== '' && Number.isFinite(Number(text)) ? Number(text) : null;
 /** A number without a unit means seconds, as it does in the resources that `migrate` reads. */
 const parseDurationOrSeconds = (text) => {
-    const duration = (0,durations/* parseDuration */.E9)(/^\d+$/.test(text) ? `${text}s` : text, 0, Number.MAX_SAFE_INTEGER);
+    const duration = (0,durations/* parseDurationInput */.ew)(/^\d+$/.test(text) ? `${text}s` : text, 0, Number.MAX_SAFE_INTEGER);
     return duration.ok ? duration.value : null;
 };
 /** Formats an object's kind, namespace and name, such as `Canary shop/checkout`. */
@@ -126,7 +128,7 @@ var split = __webpack_require__(90418);
 var units = __webpack_require__(83653);
 // EXTERNAL MODULE: ./lib/config/text/tree.js
 var text_tree = __webpack_require__(6266);
-;// CONCATENATED MODULE: ./lib/config/migrate/read/sources.js
+;// CONCATENATED MODULE: ./lib/migrate/read/sources.js
 
 
 
@@ -280,27 +282,21 @@ const isSourceOwnedBy = (source, owner) => getRootField(source)
     .items('metadata', 'ownerReferences')
     .some((reference) => reference.text('uid') !== '' && reference.text('uid') === getRootField(owner).text('metadata', 'uid'));
 
-;// CONCATENATED MODULE: ./lib/config/migrate/cutover/script.js
+;// CONCATENATED MODULE: ./lib/migrate/cutover/script.js
 
 
 
 
-/** Quotes any text as a single word for a POSIX shell. */
-const quoteForPosixShell = (text) => /^[\w./=:-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw `'\''`)}'`;
-const formatKubectlPrefix = ({ namespace }) => `kubectl -n ${quoteForPosixShell(namespace ?? '')}`;
+
+const formatKubectlPrefix = ({ namespace }) => `kubectl -n ${(0,quote/* quoteShellWord */.B)(namespace ?? '')}`;
 /**
  * Formats a kubectl command for one object. The object's kind is written with its API group, because a cluster may have
  * several kinds named `Rollout` or `Canary`.
  */
-const formatKubectlCommand = (verb, object, ...rest) => [
-    formatKubectlPrefix(object),
-    verb,
-    quoteForPosixShell(`${object.groupKind.toLowerCase()}/${object.name}`),
-    ...rest,
-].join(' ');
+const formatKubectlCommand = (verb, object, ...rest) => [formatKubectlPrefix(object), verb, (0,quote/* quoteShellWord */.B)(`${object.groupKind.toLowerCase()}/${object.name}`), ...rest].join(' ');
 /** Builds a command substitution that reads these fields from the object when the script runs. */
 const formatKubectlGetSubstitution = (object, ...paths) => `$(${formatKubectlCommand('get', object, '-o', `jsonpath='${paths.map((path) => `{.${path}}`).join(' ')}'`)})`;
-const formatKubectlPatch = (object, body) => formatKubectlCommand('patch', object, `--type=${Array.isArray(body) ? 'json' : 'merge'}`, '-p', quoteForPosixShell(JSON.stringify(body)));
+const formatKubectlPatch = (object, body) => formatKubectlCommand('patch', object, `--type=${Array.isArray(body) ? 'json' : 'merge'}`, '-p', (0,quote/* quoteShellWord */.B)(JSON.stringify(body)));
 /**
  * Builds a `kubectl patch` command whose merge patch is in double quotes, so that the shell expands its variables.
  * `json` must not contain text from the cluster, because the shell could run that text as a command.
@@ -312,7 +308,7 @@ const formatPatchWithShellVariables = (object, json) => formatKubectlCommand('pa
  */
 const buildAssertObjectUnchangedCommand = (source, ...paths) => {
     const allPaths = ['metadata.uid', ...paths];
-    return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => getRootField(source).text(...path.split('.'))).join(' '))}`;
+    return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${(0,quote/* quoteShellWord */.B)(allPaths.map((path) => getRootField(source).text(...path.split('.'))).join(' '))}`;
 };
 const GUARD_STEP_DESCRIPTION = 'Stop if this is a different cluster, or if anything changed since the script was generated.';
 /** The script waits 30s for proxies to update, which is the default of the `drain` input. */
@@ -368,7 +364,7 @@ const renderCutoverScript = ({ steps }) => [
         .map(({ description, commands }, index) => [`# ${index + 1}. ${description}`, ...commands].join('\n')),
 ].join('\n\n');
 
-;// CONCATENATED MODULE: ./lib/config/migrate/print/report.js
+;// CONCATENATED MODULE: ./lib/migrate/print/report.js
 
 
 
@@ -528,9 +524,13 @@ var routers = __webpack_require__(38948);
 var position = __webpack_require__(36897);
 // EXTERNAL MODULE: ./lib/base/model/rejection.js
 var rejection = __webpack_require__(40696);
+// EXTERNAL MODULE: ./lib/config/read.js + 52 modules
+var config_read = __webpack_require__(55924);
+// EXTERNAL MODULE: ./lib/config/text/path.js
+var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/base/kube/refs.js
 var refs = __webpack_require__(36025);
-;// CONCATENATED MODULE: ./lib/config/migrate/row.js
+;// CONCATENATED MODULE: ./lib/migrate/row.js
 
 
 const createRowBuilder = (status) => (field, text, addedConfig = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), addedConfig });
@@ -580,7 +580,7 @@ const buildUnrecognisedFieldRows = (field, rows) => {
     ];
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/alerts.js
+;// CONCATENATED MODULE: ./lib/migrate/alerts.js
 
 
 const TEAMS_TARGET = ['teams-webhook', 'the URL of a Microsoft Teams workflow'];
@@ -610,7 +610,7 @@ const convertAlertProvider = (field, type) => {
 
 // EXTERNAL MODULE: ./lib/base/kube/image-name.js
 var image_name = __webpack_require__(66420);
-;// CONCATENATED MODULE: ./lib/config/migrate/release.js
+;// CONCATENATED MODULE: ./lib/migrate/release.js
 
 
 
@@ -673,7 +673,7 @@ const listSelectorLabelValues = (source, deployment, { sources }) => [source, fi
     .flatMap((workload) => getSpecField(workload).children('selector', 'matchLabels'))
     .map((label) => label.text());
 
-;// CONCATENATED MODULE: ./lib/config/migrate/metrics/connection.js
+;// CONCATENATED MODULE: ./lib/migrate/metrics/connection.js
 
 const IN_CLUSTER_URL_PATTERN = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
 /**
@@ -726,9 +726,7 @@ var version_selectors = __webpack_require__(66412);
 var recognise = __webpack_require__(7980);
 // EXTERNAL MODULE: ./node_modules/yaml/dist/index.js
 var dist = __webpack_require__(38815);
-// EXTERNAL MODULE: ./lib/config/read.js + 52 modules
-var config_read = __webpack_require__(55924);
-;// CONCATENATED MODULE: ./lib/config/migrate/print/check.js
+;// CONCATENATED MODULE: ./lib/migrate/print/check.js
 
 
 
@@ -769,7 +767,7 @@ const validateGeneratedConfig = (config, stepInputs, catalogue) => {
 
 // EXTERNAL MODULE: ./lib/config/inputs/inputs.js + 1 modules
 var inputs = __webpack_require__(9680);
-;// CONCATENATED MODULE: ./lib/config/migrate/print/merge-rows.js
+;// CONCATENATED MODULE: ./lib/migrate/print/merge-rows.js
 // Merges the settings from all rows of the migration report into one configuration, and drops those that fail
 // validation.
 
@@ -881,7 +879,7 @@ const mergeAndValidateConvertedSettings = (sourceRows, catalogue) => {
     return mergeAndValidateConvertedSettings(remainingRows, catalogue);
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/metrics/threshold-metric.js
+;// CONCATENATED MODULE: ./lib/migrate/metrics/threshold-metric.js
 // Holds the types and helpers that the conversions for all metrics providers share.
 
 
@@ -916,7 +914,7 @@ const withFallbackMetricsPreset = (field, rows, address = '') => {
     return [...rows, ...fallbackRows.map(Row.remark)];
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/metrics/error-ratio.js
+;// CONCATENATED MODULE: ./lib/migrate/metrics/error-ratio.js
 
 
 
@@ -939,7 +937,7 @@ const convertRatioToErrorCounters = (query, { min, max }) => {
     return { requests, failures, ceiling: formatPercentSetting(100 * ceiling) };
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/metrics/prometheus.js
+;// CONCATENATED MODULE: ./lib/migrate/metrics/prometheus.js
 
 
 
@@ -1055,7 +1053,7 @@ const convertPrometheusMetric = (metric, conversionContext) => {
     return validateConvertedMetric(rows, conversionContext);
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/metrics/variables.js
+;// CONCATENATED MODULE: ./lib/migrate/metrics/variables.js
 
 
 /**
@@ -1080,7 +1078,7 @@ const substituteTemplateVariables = (text, findValue) => {
 var syntax = __webpack_require__(24673);
 // EXTERNAL MODULE: ./lib/config/text/names.js
 var names = __webpack_require__(32288);
-;// CONCATENATED MODULE: ./lib/config/migrate/metrics/vendors.js
+;// CONCATENATED MODULE: ./lib/migrate/metrics/vendors.js
 
 
 
@@ -1196,7 +1194,7 @@ const convertVendorMetric = (metric, provider, conversionContext) => {
     return validateConvertedMetric(rows, conversionContext);
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/steps.js
+;// CONCATENATED MODULE: ./lib/migrate/steps.js
 // Builds the step configuration of a converted release.
 
 
@@ -1284,7 +1282,7 @@ const findStepWeightProblem = (weight, earlierSteps, splitsByReplicas) => {
     return null;
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/flagger/provider.js
+;// CONCATENATED MODULE: ./lib/migrate/flagger/provider.js
 
 
 
@@ -1416,7 +1414,7 @@ var format = __webpack_require__(45467);
 var parse = __webpack_require__(58681);
 // EXTERNAL MODULE: ./lib/config/release/header-routing.js
 var release_header_routing = __webpack_require__(59916);
-;// CONCATENATED MODULE: ./lib/config/migrate/header-match.js
+;// CONCATENATED MODULE: ./lib/migrate/header-match.js
 // Converts the header matchers of other tools to a value for `match` or `preview`.
 
 
@@ -1493,7 +1491,7 @@ const toMatchInput = (header, matcher, router) => {
         formatPatternMatch(header, 'regex', regex));
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/flagger/steps.js
+;// CONCATENATED MODULE: ./lib/migrate/flagger/steps.js
 
 
 
@@ -1637,7 +1635,7 @@ const convertFlaggerSteps = (analysis, provider) => {
     return rows;
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/flagger/metrics.js
+;// CONCATENATED MODULE: ./lib/migrate/flagger/metrics.js
 
 
 
@@ -1874,7 +1872,7 @@ const convertExternalMetric = ({ name, queryField, query, limits, timingConfig }
 var load = __webpack_require__(14439);
 // EXTERNAL MODULE: ./lib/base/util/pod-path.js
 var pod_path = __webpack_require__(18405);
-;// CONCATENATED MODULE: ./lib/config/migrate/flagger/load.js
+;// CONCATENATED MODULE: ./lib/migrate/flagger/load.js
 // Converts the `hey` commands of Flagger's load tester to the `load` input.
 
 
@@ -1983,7 +1981,7 @@ const convertLoadTestWebhooks = (hooks, provider) => {
     });
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/flagger/webhooks.js
+;// CONCATENATED MODULE: ./lib/migrate/flagger/webhooks.js
 
 
 
@@ -2033,7 +2031,7 @@ const convertFlaggerWebhooks = (analysis, canaryService, provider) => {
     ];
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/flagger/canary.js
+;// CONCATENATED MODULE: ./lib/migrate/flagger/canary.js
 
 
 
@@ -2154,7 +2152,7 @@ const convertFlaggerCanary = (source, context) => ({
     rows: convertCanarySpec(getSpecField(source), context),
 });
 
-;// CONCATENATED MODULE: ./lib/config/migrate/read/cluster.js
+;// CONCATENATED MODULE: ./lib/migrate/read/cluster.js
 
 
 
@@ -2267,7 +2265,7 @@ const readMigrationSourcesFromCluster = async (cluster, namespace, routeKinds, s
 
 // EXTERNAL MODULE: ./lib/base/kube/selecting.js
 var selecting = __webpack_require__(95771);
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/analysis-templates.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/analysis-templates.js
 // Collects the metrics of a Rollout's AnalysisTemplates, and substitutes the analysis arguments into them.
 
 
@@ -2392,7 +2390,7 @@ const readMetricSetting = ({ metric, substituteArguments }, ...path) => {
     return text.ok ? text.value : '';
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/analysis-timing.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/analysis-timing.js
 // Converts the timing and the failure limits of a Rollout's analyses. Source: argo-rollouts 9f8d111,
 // analysis/analysis.go (`assessMetricStatus`).
 
@@ -2462,7 +2460,7 @@ const analysis_timing_buildMetricTimingConfig = (argoMetric) => {
 };
 const buildFailureLimitRows = (argoMetric) => applyFieldMappings(argoMetric.metric, [['failureLimit', Row.changed, convertFailureLimit(argoMetric).note]]);
 
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/canary-pods.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/canary-pods.js
 // Converts the Argo Rollouts settings for the number of canary pods, and for how long a failed canary is kept. Source:
 // argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 
@@ -2553,7 +2551,7 @@ const convertArgoCanaryPodSettings = (strategy) => {
     ];
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/canary-steps.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/canary-steps.js
 // Converts the steps of a Rollout's canary strategy.
 
 
@@ -2674,7 +2672,7 @@ const convertArgoCanarySteps = (canary, context) => {
     ];
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/condition.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/condition.js
 
 // Parses the `successCondition` and `failureCondition` of Argo Rollouts metrics. Source: argo-rollouts 9f8d111,
 // utils/evaluate/evaluate.go.
@@ -2758,7 +2756,7 @@ const parseArgoCondition = (condition, isFailureCondition) => {
     });
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/web-metric.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/web-metric.js
 
 
 
@@ -2850,7 +2848,7 @@ const convertArgoWebMetric = (argoMetric, condition, conversionContext) => {
     return validateConvertedMetric([Row.changed(web.get('url'), text, { metrics }), ...conditions, ...applyFieldMappings(web, WEB_FIELD_MAPPINGS)], conversionContext);
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/metrics.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/metrics.js
 
 
 
@@ -3047,7 +3045,7 @@ const convertArgoAnalyses = (analyses, experiments, conversionContext) => {
     return first === undefined ? rows : withFallbackMetricsPreset(first, rows);
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/traffic-routing.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/traffic-routing.js
 // Converts a Rollout's `trafficRouting` to the `route` input.
 
 
@@ -3169,7 +3167,7 @@ const convertArgoTrafficRouting = (routing) => {
     return rows;
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/argo/rollout.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/rollout.js
 
 
 
@@ -3335,7 +3333,7 @@ const convertArgoRollout = (source, context) => ({
 var json_patch = __webpack_require__(38390);
 // EXTERNAL MODULE: ./lib/base/kube/service-host.js
 var service_host = __webpack_require__(38999);
-;// CONCATENATED MODULE: ./lib/config/migrate/cutover/routes.js
+;// CONCATENATED MODULE: ./lib/migrate/cutover/routes.js
 
 
 
@@ -3404,7 +3402,7 @@ const explainRemainingServiceReference = (routePatches, service) => {
     return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/cutover/argo-state.js
+;// CONCATENATED MODULE: ./lib/migrate/cutover/argo-state.js
 // Finds the objects that must change to replace an Argo Rollout with a Deployment (the cutover), and the conditions
 // that make this unsafe.
 
@@ -3514,7 +3512,8 @@ const collectArgoCutoverState = (rollout, context) => {
     };
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/cutover/argo.js
+;// CONCATENATED MODULE: ./lib/migrate/cutover/argo.js
+
 
 
 
@@ -3615,7 +3614,7 @@ const buildDrainRolloutPodsCommands = ({ deployment, exclusiveServices }) => {
     if (exclusiveServices.length === 0)
         return [];
     return [
-        `hash=$(${formatKubectlPrefix(deployment)} get replicasets -l pod-template-hash -o jsonpath=${replicaSetsJsonPath} | awk -v name=${quoteForPosixShell(deployment.name)} '$1 == name { print $2 }')`,
+        `hash=$(${formatKubectlPrefix(deployment)} get replicasets -l pod-template-hash -o jsonpath=${replicaSetsJsonPath} | awk -v name=${(0,quote/* quoteShellWord */.B)(deployment.name)} '$1 == name { print $2 }')`,
         'test -n "$hash"',
         ...exclusiveServices.map((service) => formatPatchWithShellVariables(service, '{"spec":{"selector":{"pod-template-hash":"$hash"}}}')),
         DRAIN_COMMAND,
@@ -3693,7 +3692,7 @@ const planArgoCutover = (rollout, context) => {
     return (0,units.ok)({ manualTasksBefore, steps: buildArgoCutoverSteps(state), manualTasksAfter });
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/cutover/flagger.js
+;// CONCATENATED MODULE: ./lib/migrate/cutover/flagger.js
 
 
 
@@ -3887,7 +3886,7 @@ const planFlaggerCutover = (canary, context, provider) => {
     });
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/k8s-deploy.js
+;// CONCATENATED MODULE: ./lib/migrate/k8s-deploy.js
 
 
 
@@ -4138,7 +4137,7 @@ const convertK8sDeployWorkflow = (source, context) => {
     });
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/kruise.js
+;// CONCATENATED MODULE: ./lib/migrate/kruise.js
 
 
 
@@ -4275,7 +4274,7 @@ const convertKruiseRollout = (source, context) => ({
     rows: convertKruiseSpec(getSpecField(source), context),
 });
 
-;// CONCATENATED MODULE: ./lib/config/migrate/print/files.js
+;// CONCATENATED MODULE: ./lib/migrate/print/files.js
 
 
 const CHECKOUT_ACTION_REF = 'actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1';
@@ -4331,7 +4330,7 @@ const buildMigrationFiles = (config, inputs, naming, hasRollback) => {
     return files;
 };
 
-;// CONCATENATED MODULE: ./lib/config/migrate/translate.js
+;// CONCATENATED MODULE: ./lib/migrate/translate.js
 
 
 
@@ -4444,10 +4443,8 @@ const convertAllReleases = (migrationSources, request) => {
     return { migrations, skipped };
 };
 
-// EXTERNAL MODULE: ./lib/config/text/path.js
-var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 166 modules
-var compose = __webpack_require__(86624);
+var compose = __webpack_require__(45589);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/configure.js
 var configure = __webpack_require__(4645);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/early-warnings.js
@@ -4529,7 +4526,7 @@ const resolveMigrationFiles = (workspace, inputPath) => {
         if (fileResult.kind === 'refused')
             return (0,units/* problem */.CC)(fileResult.why);
     }
-    return (0,units/* problem */.CC)(`No YAML file found at ${(0,words/* quoteUserValue */.FK)(path)} in the workspace. Check that the repository is checked out before this step`);
+    return (0,units/* problem */.CC)(`No YAML file found at ${(0,words/* quoteUserValue */.FK)(path)} in the workspace. Check the path, and that the repository is checked out`);
 };
 const readMigrationSourcesFromFiles = ({ context }, paths) => {
     const workspace = context.workspace ?? process.cwd();
