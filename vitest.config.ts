@@ -6,37 +6,20 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 // Every worker strips types from the same modules and compiles them, so they share a compile cache.
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled');
 
-// A test's folder decides its project. test/README.md says what belongs in each.
-/** Tests that run in virtual time. */
-const VIRTUAL_TIME_TESTS = 'test/{acceptance,explore,scenarios,sandbox}/**/*.test.ts';
-/**
- * The part of them that `npm test` runs, which must finish in four minutes on 2 cores. `npm run test:slow` runs all
- * others, so a new file does not slow `npm test` down.
- */
-const QUICK_TESTS = ['test/acceptance/*/quick/*.test.ts', 'test/{explore,scenarios}/*.test.ts'];
-/**
- * The files that cost the most CPU time, mostly because they play hours of traffic. `npm run test:long` runs them, so
- * that `.ci/run` ends in time on a slow machine.
- */
-const LONG_TESTS = [
-  'analysis/{control,full-load,realistic-app,recheck,service-profile,stable-history,traffic-return}',
-  'checks/load-cases',
-  'examples/{examples,monorepo}',
-  'reporting/github-rate-limit',
-  'routers/{one-round,route-affinity,selector}',
-  'whole-release/{group,group-commands,group-kill-points,helm-hooks,rollback-record,without-canary-run-order}',
-].map((files) => `test/acceptance/${files}.test.ts`);
-const SCENARIO_TESTS = 'test/scenarios/all/*.test.ts';
-/** The e2e suite `conformance` runs these against its stack. */
-const E2E_CONFORMANCE_TESTS = 'test/e2e/conformance/*.test.ts';
 // Windows kills a process on any signal, so cancellation cannot be tested there.
 const UNSUPPORTED_ON_PLATFORM = process.platform === 'win32' ? ['test/**/*.posix.test.ts'] : [];
 
-const selectFolder = (name: string): { name: string; include: string[]; exclude: string[] } => ({
+/**
+ * A test's folder decides its project. `npm test` runs the projects named `quick…`, and `npm run test:slow` those named
+ * `slow…`. test/README.md says what belongs in each folder.
+ */
+const selectFolders = (name: string, folders: readonly string[], exceptions: readonly string[] = []) => ({
   name,
-  include: [`test/${name}/**/*.test.ts`],
-  exclude: UNSUPPORTED_ON_PLATFORM,
+  include: folders.map((folder) => `test/${folder}/**/*.test.ts`),
+  exclude: [...exceptions.map((folder) => `test/${folder}/**`), ...UNSUPPORTED_ON_PLATFORM],
 });
+
+const VIRTUAL_TIME_FOLDERS = '{acceptance,explore,scenarios,sandbox}';
 
 /** Uses one more worker than there are cores, because real processes mostly wait. */
 const WORKERS = availableParallelism() + 1;
@@ -73,8 +56,8 @@ const VIRTUAL_TIME_OPTIONS = {
 class InterleavingSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const processFiles = sorted.filter(({ project }) => project.name === 'processes');
-    const otherFiles = sorted.filter(({ project }) => project.name !== 'processes');
+    const processFiles = sorted.filter(({ project }) => project.name === 'slow-processes');
+    const otherFiles = sorted.filter(({ project }) => project.name !== 'slow-processes');
     const spacing = Math.ceil(otherFiles.length / Math.max(1, 2 * processFiles.length));
     return processFiles.reduce((ordered, file, index) => ordered.toSpliced(index * (spacing + 1), 0, file), otherFiles);
   }
@@ -83,54 +66,32 @@ class InterleavingSequencer extends BaseSequencer {
 export default defineConfig({
   test: {
     sequence: { sequencer: InterleavingSequencer },
-    reporters: ['default'],
+    // Only failures and the totals are printed. `--reporter=default` also lists each file with its time.
+    reporters: ['minimal'],
+    coverage: {
+      provider: 'v8',
+      include: ['src/**/*.ts'],
+      reporter: ['html', 'json', 'json-summary'],
+      reportOnFailure: true,
+    },
     projects: [
+      {
+        test: { ...THREAD_OPTIONS, ...selectFolders('quick-unit', ['{unit,contract,conformance,audit}'], ['**/slow']) },
+      },
+      { test: { ...VIRTUAL_TIME_OPTIONS, ...selectFolders('quick-virtual', [`${VIRTUAL_TIME_FOLDERS}/**/quick`]) } },
       {
         test: {
           ...THREAD_OPTIONS,
-          name: 'units',
-          include: ['test/**/*.test.ts'],
-          exclude: [
-            VIRTUAL_TIME_TESTS,
-            E2E_CONFORMANCE_TESTS,
-            'test/{integration,isolated,processes,cli}/**',
-            ...UNSUPPORTED_ON_PLATFORM,
-          ],
+          // The e2e suite `conformance` runs the tests of its folder against a stack.
+          ...selectFolders('slow-unit', ['unit/**/slow', '{integration,bench,e2e}'], ['e2e/conformance']),
         },
       },
-      { test: { ...THREAD_OPTIONS, ...selectFolder('integration') } },
-      { test: { ...COMMON_OPTIONS, ...selectFolder('isolated') } },
-      {
-        test: {
-          ...VIRTUAL_TIME_OPTIONS,
-          name: 'acceptance',
-          include: QUICK_TESTS,
-          exclude: UNSUPPORTED_ON_PLATFORM,
-        },
-      },
-      {
-        test: {
-          ...VIRTUAL_TIME_OPTIONS,
-          name: 'slow',
-          include: [VIRTUAL_TIME_TESTS],
-          exclude: [SCENARIO_TESTS, ...QUICK_TESTS, ...LONG_TESTS, ...UNSUPPORTED_ON_PLATFORM],
-        },
-      },
-      { test: { ...VIRTUAL_TIME_OPTIONS, name: 'long', include: LONG_TESTS } },
-      {
-        test: {
-          ...VIRTUAL_TIME_OPTIONS,
-          name: 'scenarios',
-          include: [SCENARIO_TESTS],
-          // Scenarios never wait, so an extra worker would not help.
-          maxWorkers: availableParallelism(),
-          sequence: { groupOrder: 1 },
-        },
-      },
+      { test: { ...VIRTUAL_TIME_OPTIONS, ...selectFolders('slow-virtual', [VIRTUAL_TIME_FOLDERS], ['**/quick']) } },
+      { test: { ...COMMON_OPTIONS, ...selectFolders('slow-isolated', ['isolated']) } },
       {
         test: {
           ...COMMON_OPTIONS,
-          ...selectFolder('processes'),
+          ...selectFolders('slow-processes', ['processes']),
           globalSetup: ['test/processes/global-setup.ts'],
           maxConcurrency: 5,
           hookTimeout: 120_000,
@@ -139,7 +100,7 @@ export default defineConfig({
       {
         test: {
           ...COMMON_OPTIONS,
-          ...selectFolder('cli'),
+          ...selectFolders('slow-cli', ['cli']),
           globalSetup: ['test/cli/global-setup.ts'],
           maxConcurrency: 3,
         },

@@ -12,12 +12,13 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  # The job `whole` runs these on Linux.
   test:
     name: test on ${{ matrix.os }}
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
+        os: [macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
@@ -31,10 +32,7 @@ jobs:
       - run: npm run check
       - run: npm test
       - run: npm run test:slow
-      - run: npm run test:long
-      - run: npm run scenarios
 
-  # Everything that a release must pass: formats, dist, workflows, the example under act, the short e2e suites.
   whole:
     name: .ci/run
     # The stack unpacks the distribution's packages by name, so the image must not change by itself.

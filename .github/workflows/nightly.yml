@@ -15,7 +15,7 @@ jobs:
   units:
     name: tests, all cases
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -26,18 +26,17 @@ jobs:
       - run: npm ci
       - run: FULL=1 npm test
       - run: FULL=1 npm run test:slow
-      - run: FULL=1 npm run test:long
-      - run: WALKS=100000 WALK_SEED=$(date +%y%m%d)000000 npx vitest run --project units test/unit/core/rollout/machine/walk.test.ts
+      - run: WALKS=100000 WALK_SEED=$(date +%y%m%d)000000 npx vitest run test/unit/core/rollout/machine/slow/walk.test.ts
 
   e2e:
-    name: e2e, full form ${{ matrix.flags }}
+    name: e2e, every suite (oldest Kubernetes ${{ matrix.oldest }})
     strategy:
       fail-fast: false
       matrix:
-        flags: ["", --oldest]
+        oldest: [0, 1]
     # The stack unpacks the distribution's packages by name, so the image must not change by itself.
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -58,16 +57,12 @@ jobs:
           path: ~/.cache/canary-rollout-stack
           key: stack-${{ runner.os }}-${{ hashFiles('test/e2e/stack/build.sh') }}
       - run: npm ci
-      - run: npm run bundle
       # sudo looks programs up in its own secure_path, which lacks the Node that was set up above.
-      - run: sudo --preserve-env=HOME env "PATH=$PATH" test/e2e/stack/build.sh
-      - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e -- --full $FLAGS
+      - run: |
+          node test/e2e/run.ts --list | awk '{ print "suite:" $1 }' |
+            xargs sudo --preserve-env=HOME,CANARY_STACK_OLDEST env "PATH=$PATH" .ci/run full prometheus example page bench
         env:
-          FLAGS: ${{ matrix.flags }}
-      - if: always()
-        run: sudo --preserve-env=HOME env "PATH=$PATH" npx node test/page/run.ts
-      - if: always()
-        run: npx node test/pictures/charts.ts
+          CANARY_STACK_OLDEST: ${{ matrix.oldest }}
 
   real-apps:
     name: e2e, real apps on kind

@@ -38,8 +38,6 @@ jobs:
       - run: test -z "$(git status --porcelain -- dist)"
       - run: npm test
       - run: npm run test:slow
-      - run: npm run test:long
-      - run: npm run scenarios
 
   attest:
     needs: verify

@@ -23,7 +23,7 @@ import { formatSuiteSummaryTable } from './harness/table.ts';
 import { enterLinuxNamespace, isInLinuxNamespace } from './stack/namespace.ts';
 import { isOldestKubernetes, OLDEST_VARIABLE } from './stack/oldest.ts';
 import { startStack } from './stack/stack.ts';
-import { ALL_E2E_SUITES, SHORT_FORM_SUITES } from './suites/index.ts';
+import { ALL_E2E_SUITES, DEFAULT_SUITES } from './suites/index.ts';
 
 /**
  * The limit on concurrent releases across all parallel suites. With more, two cores delay requests by seconds. Without
@@ -60,11 +60,8 @@ const parseCommandLine = (): Options => {
       `unknown suite: ${unknownNames.join(', ')} (known: ${ALL_E2E_SUITES.map(({ name }) => name).join(' ')})`,
     );
   }
-  const defaultSuites = values.full
-    ? ALL_E2E_SUITES.filter(({ isOnlyByName }) => isOnlyByName !== true)
-    : SHORT_FORM_SUITES;
   const suites =
-    positionals.length === 0 ? defaultSuites : ALL_E2E_SUITES.filter(({ name }) => positionals.includes(name));
+    positionals.length === 0 ? DEFAULT_SUITES : ALL_E2E_SUITES.filter(({ name }) => positionals.includes(name));
   return { suites, full: values.full, seed: values.seed, only: values.only };
 };
 

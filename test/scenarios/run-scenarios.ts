@@ -96,18 +96,7 @@ const registerScenarioTest = (file: string): void => {
 const PART_COUNT = 4;
 
 /** Each scenario starts at the same time and with the same seed, so that its recording depends on no other. */
-const registerScenarioTests = (files: readonly string[]): void => {
+export const registerScenarioPart = (part: number): void => {
   beforeEach(() => virtualAction.restart(1));
-  for (const file of files) registerScenarioTest(file);
+  for (const file of listScenarioFiles().filter((_, index) => index % PART_COUNT === part)) registerScenarioTest(file);
 };
-
-export const registerScenarioPart = (part: number): void =>
-  registerScenarioTests(listScenarioFiles().filter((_, index) => index % PART_COUNT === part));
-
-/** The approximate number of scenarios that `npm test` runs, regardless of the total. */
-const SAMPLE_SIZE = 12;
-
-export const registerScenarioSample = (): void =>
-  registerScenarioTests(
-    listScenarioFiles().filter((_, index, files) => index % Math.ceil(files.length / SAMPLE_SIZE) === 0),
-  );

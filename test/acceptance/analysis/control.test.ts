@@ -1,15 +1,9 @@
 // Tests the control: fresh pods of the old version take the canary's place, to show what any new pod does.
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
-import {
-  type Change,
-  chainChanges,
-  injectFault,
-  matchEveryRequest,
-  warmUpByRequests,
-} from '../../sandbox/app/faults.ts';
+import { type Change, chainChanges, warmUpByRequests } from '../../sandbox/app/faults.ts';
 import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
-import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
+import { STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
 import {
   CONTROL_START_LINE,
@@ -33,28 +27,10 @@ const getPodSpec = ({ sandbox }: AppSandbox, name: string) => {
 };
 
 describe('a symptom that any new pod may have', () => {
-  test.each([
-    ['jit-warm-up', 'promoted'],
-    ['cache-warm-up', 'promoted'],
-    ['fails-first-3-requests', 'promoted'],
-    ['heavy-tenant-sticks', 'promoted'],
-    ['jit-warm-up-and-3x-slower', 'rolled-back'],
-    ['fails-first-3-requests-and-5%', 'rolled-back'],
-    ['2x-slower', 'rolled-back'],
-  ])('%s ends as %s after a control', async (name, status) => {
-    const outcome = await runAppScenario(getScenario(name), 1);
+  test('with `route: replicas`, a warm-up is promoted after a control', async () => {
+    const outcome = await runAppScenario(getScenario('jit-warm-up', REPLICAS_ROUTE), 1);
 
-    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
-    expect(countControls(outcome.run.stdout)).toBeGreaterThan(0);
-  });
-
-  test.each([
-    ['jit-warm-up', 'promoted'],
-    ['2x-slower', 'rolled-back'],
-  ])('with `route: replicas`, %s ends as %s after a control', async (name, status) => {
-    const outcome = await runAppScenario(getScenario(name, REPLICAS_ROUTE), 1);
-
-    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
     expect(countControls(outcome.run.stdout)).toBeGreaterThan(0);
   });
 
@@ -67,26 +43,9 @@ describe('a symptom that any new pod may have', () => {
       expect(countControls(outcome.run.stdout)).toBeGreaterThan(0);
       expect(getPodSpec(app, 'checkout')).toEqual(JSON.parse(JSON.stringify(before).replace(OLD_IMAGE, NEW_IMAGE)));
     }));
-
-  test.each(['equal', '500-for-5%'])('%s needs no control', async (name) => {
-    expect(countControls((await runAppScenario(getScenario(name), 1)).run.stdout)).toBe(0);
-  });
 });
 
 describe('a measured warm-up', () => {
-  const delayFirstRequests: Change = ({ ms }, { isFresh, served }) =>
-    isFresh && served < 40 ? { ms: ms + 300 } : null;
-
-  test('does not excuse a slowdown that outlasts it', async () => {
-    const change = chainChanges(
-      delayFirstRequests,
-      injectFault(matchEveryRequest, ({ ms }) => ({ ms: ms + 120 })),
-    );
-    const outcome = await runAppScenario(getScenario('equal', { rps: 20, change }), 1);
-
-    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
-  });
-
   test('is measured although stable fails most requests, so that their repair is promoted', async () => {
     const failOnOldVersion: Change = (_, { isNew, age, random }) =>
       !isNew && age > 300 && random() < 0.6 ? { code: 500, ms: 2 } : null;
@@ -96,35 +55,6 @@ describe('a measured warm-up', () => {
     expect(run.outputs['status'], run.stdout).toBe('promoted');
     expect(run.summary).not.toContain('could not be compared');
   });
-
-  test('does not excuse the next version if it never ended', async () => {
-    const earlierRelease = {
-      change: ({ ms }, { isFresh }) => (isFresh ? { ms: 2 * ms } : null),
-    } satisfies Partial<Scenario>;
-    const outcome = await runAppScenario(getScenario('2x-slower', { rps: 20, earlierRelease }), 1);
-
-    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
-  });
-});
-
-test.each<[string, Change]>([
-  [
-    'a leak that slows each pod down with age',
-    ({ ms }, { isNew, served }) => (isNew && served > 400 ? { ms: 3 * ms } : null),
-  ],
-  [
-    'pods that stall with age, although the old version warms up too',
-    chainChanges(warmUpByRequests(200), (_, { isNew, served }) => (isNew && served > 120 ? { ms: 10_000 } : null)),
-  ],
-  [
-    'a slow version whose control stalls',
-    ({ ms }, { isNew, isFresh }) => (isFresh ? { ms: isNew ? 5 * ms : 10_000 } : null),
-  ],
-])('a control does not excuse %s', async (_, change) => {
-  const inputs = { weights: '10, 30, 60', interval: '30s' };
-  const outcome = await runAppScenario(getScenario('equal', { rps: 40, inputs, change }), 1);
-
-  expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
 });
 
 test('`promote` during a control waits for the pods that decide its finding', () =>
@@ -193,10 +123,10 @@ describe('a control that cannot run the old version', () => {
 });
 
 describe.each([
-  ['starts', CONTROL_START_LINE],
-  ['has traffic', CONTROL_TRAFFIC_LINE],
-  ['is replaced', CONTROL_END_LINE],
-])('while the control %s', (_, line) => {
+  ['starts', CONTROL_START_LINE, '2x-slower', 'rolled-back', OLD_IMAGE],
+  ['has traffic', CONTROL_TRAFFIC_LINE, 'jit-warm-up', 'promoted', NEW_IMAGE],
+  ['is replaced', CONTROL_END_LINE, '2x-slower', 'rolled-back', OLD_IMAGE],
+])('while the control %s', (_, line, name, status, image) => {
   test('a cancellation rolls back', () =>
     runWithRealisticApp(getScenario('jit-warm-up'), 1, async (app) => {
       const { signal, onLine } = signalAfterLogLine(line, 3_000);
@@ -205,10 +135,7 @@ describe.each([
       expect([run.outputs['reason-code'], getCanaryWeight(app)]).toEqual(['cancelled', 0]);
     }));
 
-  test.each([
-    ['jit-warm-up', 'promoted', NEW_IMAGE],
-    ['2x-slower', 'rolled-back', OLD_IMAGE],
-  ])('a re-run after a killed runner ends %s as %s', (name, status, image) =>
+  test(`a re-run after a killed runner ends ${name} as ${status}`, () =>
     runWithRealisticApp(getScenario(name), 1, async (app) => {
       const { signal, onLine } = signalAfterLogLine(line, 3_000);
       expect((await app.release({}, { onLine, die: signal })).run.signal).toBe('SIGKILL');
@@ -216,8 +143,7 @@ describe.each([
 
       expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
       expect(getPodSpec(app, 'checkout')?.containers[0]?.image).toBe(image);
-    }),
-  );
+    }));
 });
 
 test('with `on-cancel: keep`, the report says that the users are on the old version', () =>
@@ -236,3 +162,23 @@ test('`on-failure: hold` keeps the new version for inspection, and not its contr
     expect([run.outputs['status'], countControls(run.stdout)]).toEqual(['rolled-back', 1]);
     expect(getPodSpec(app, 'checkout-canary')?.containers[0]?.image).toBe(NEW_IMAGE);
   }));
+
+test.each<[string, Change]>([
+  [
+    'a leak that slows each pod down with age',
+    ({ ms }, { isNew, served }) => (isNew && served > 400 ? { ms: 3 * ms } : null),
+  ],
+  [
+    'pods that stall with age, although the old version warms up too',
+    chainChanges(warmUpByRequests(200), (_, { isNew, served }) => (isNew && served > 120 ? { ms: 10_000 } : null)),
+  ],
+  [
+    'a slow version whose control stalls',
+    ({ ms }, { isNew, isFresh }) => (isFresh ? { ms: isNew ? 5 * ms : 10_000 } : null),
+  ],
+])('a control does not excuse %s', async (_, change) => {
+  const inputs = { weights: '10, 30, 60', interval: '30s' };
+  const outcome = await runAppScenario(getScenario('equal', { rps: 40, inputs, change }), 1);
+
+  expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
+});

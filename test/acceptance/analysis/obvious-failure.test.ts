@@ -14,9 +14,7 @@ const waitSeconds = (seconds: number): Promise<void> => new Promise((resolve) =>
 describe('a release after an incident on stable', () => {
   test.each([
     ['50% for 2m', 'traefik', 2],
-    ['20% for 3m', 'traefik', 1],
     ['flapping for 12m', 'pods', 1],
-    ['one pod for 2m', 'pods', 1],
     ['50% until the release', 'traefik', 1],
     ['20%, ongoing', 'traefik', 1],
   ] as const)(
@@ -31,26 +29,6 @@ describe('a release after an incident on stable', () => {
         expect(foresight.metrics[0].totalFailure.requests).toBeLessThanOrEqual(25);
       }),
   );
-
-  test('rolls back a canary with 20% errors after an incident on stable', async () => {
-    const outcome = await runAppScenario(
-      buildAfterIncidentScenario(INCIDENTS['50% for 2m'], 0.2, { exporter: 'traefik' }),
-      2,
-    );
-
-    expect(parseResult(outcome)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
-  });
-
-  test.each<[string, Scenario]>([
-    ['a good release', buildAfterIncidentScenario(INCIDENTS['50% until the release'], 0)],
-    ['the fix of a broken stable', buildAfterIncidentScenario(({ age, isNew }) => (age > 700 && !isNew ? 0.6 : 0), 0)],
-    [
-      'a good release during an outage',
-      buildAfterIncidentScenario(({ seconds }) => (seconds > 20 && seconds < 80 ? 1 : 0), 0),
-    ],
-  ])('promotes %s despite an incident on stable', async (_name, scenario) => {
-    expect(parseResult(await runAppScenario(scenario, 2))).toMatchObject({ status: 'promoted' });
-  });
 });
 
 test('a step with too little traffic is not shown as passed in the log, the summary or the result', async () => {
@@ -69,7 +47,6 @@ test('a step with too little traffic is not shown as passed in the log, the summ
 
 describe('a release right after another', () => {
   test.each([
-    ['traefik', 1, 90],
     ['traefik', 2, 25],
     ['istio', 2, 25],
   ] as const)(

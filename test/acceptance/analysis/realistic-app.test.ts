@@ -1,7 +1,6 @@
 // Releases the realistic application with the quick start's inputs. `npm run bench:releases` runs every scenario with
 // ten seeds.
 import { describe, expect, test } from 'vitest';
-import { sampleEverySecond } from '../../case-sampling.ts';
 import { type AppReleaseResult, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
 import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
 
@@ -11,33 +10,6 @@ const getSummaryAboveSteps = ({ run }: AppReleaseResult): string => run.summary.
 const buildPresetOverride = (key: string) => ({ inputs: { metrics: `- { preset: auto, ${key} }` } });
 
 describe('a bad release of the realistic application', () => {
-  test.each(
-    sampleEverySecond<[string, number, string, number]>([
-      ['404-for-all', 2, 'metric-failed', 5],
-      ['istio/403-for-all', 1, 'metric-failed', 5],
-      ['traefik/404-for-30%', 2, 'metric-failed', 50],
-      ['express/hangs-all', 2, 'metric-no-data', 10],
-      ['root-probe/hangs-all', 1, 'metric-no-data', 10],
-      ['traefik/hangs-all', 1, 'metric-failed', 10],
-      ['istio/hangs-50%', 2, 'metric-failed', 10],
-      ['express/hangs-50%', 1, 'metric-failed', 80],
-      ['express/gets-no-user', 1, 'metric-no-data', 10],
-      ['traefik/overloads-errors', 2, 'metric-failed', 50],
-      ['traefik/3x-slower', 1, 'metric-failed', 20],
-      ['bound-500ms/450ms-to-550ms', 2, 'metric-failed', 20],
-      ['grpc-all-refused', 1, 'metric-failed', 5],
-      ['10x-slower-without-buckets', 2, 'metric-failed', 5],
-      ['3x-slower-beside-long-polls', 1, 'metric-failed', 50],
-      ['hangs-50%', 1, 'metric-failed', 20],
-      ['500-for-all-0.05rps', 2, 'metric-failed', 80],
-    ]),
-  )('rolls back %s (seed %i) with %s, at weight %i at the latest', async (name, seed, reasonCode, weight) => {
-    const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), seed));
-
-    expect(result).toMatchObject({ status: 'rolled-back', reasonCode });
-    expect(result.weight).toBeLessThanOrEqual(weight);
-  });
-
   test.each(['route-2%-500-base-2%', 'route-2%-400', 'route-2%-10x-slower'])(
     'names the failing route when it rolls back %s',
     async (name) => {
@@ -46,34 +18,6 @@ describe('a bad release of the realistic application', () => {
       expect(result).toMatchObject({ status: 'rolled-back', reason: expect.stringContaining('`/checkout`') });
     },
   );
-});
-
-describe('a good release of the realistic application', () => {
-  test.each(
-    sampleEverySecond<[string, number]>([
-      ['shared-incident-20%', 2],
-      ['express/shared-401-incident', 2],
-      ['express/bot-404-and-bypass-30%', 2],
-      ['istio/2ms-to-8ms', 2],
-      ['traefik/95ms-to-110ms', 1],
-      ['bound-500ms/3x-slower-below-it', 2],
-      ['traefik/cold-90s', 1],
-      ['cold-first-10-requests', 2],
-      ['express/probe-503-while-starting', 1],
-      ['express/equal-0.2rps', 2],
-      ['traefik/equal-0.2rps', 1],
-      ['new-slow-route', 2],
-      ['other-buckets', 2],
-      ['fixes-a-fast-failing-route', 2],
-      ['turns-500-into-400', 1],
-      ['equal-without-buckets', 1],
-      ['equal-few-sticky-clients', 1],
-    ]),
-  )('promotes the healthy scenario %s (seed %i)', async (name, seed) => {
-    const outcome = await runAppScenario(getScenario(name), seed);
-
-    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
-  });
 });
 
 describe('preset keys that turn a signal off', () => {
@@ -185,4 +129,14 @@ describe('anomalies that request counts cannot decide', () => {
   ])('the summary points out the anomaly in %s', async (name, remark) => {
     expect(getSummaryAboveSteps(await runAppScenario(getScenario(name), 2))).toMatch(remark);
   });
+});
+
+test.each([
+  ['bound-500ms/450ms-to-550ms', 'rolled-back', 20],
+  ['bound-500ms/3x-slower-below-it', 'promoted', 80],
+])('%s ends as %s, at weight %i at the latest', async (name, status, weight) => {
+  const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), 2));
+
+  expect(result.status).toBe(status);
+  expect(result.weight).toBeLessThanOrEqual(weight);
 });

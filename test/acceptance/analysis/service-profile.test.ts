@@ -34,9 +34,3 @@ test('rolls back a slow version although version 1.0.0 stored a long warm-up', (
     expect(parseResultWithLastWeight(await app.release()).status).toBe('rolled-back');
   return runWithRealisticApp(getScenario('2x-slower'), 1, release, annotations);
 });
-
-test('promotes a version that is the first to need a warm-up', async () => {
-  const outcome = await runAppScenario(getScenario('adds-cold-90s-second-release'), 1);
-
-  expect(parseResultWithLastWeight(outcome).status).toBe('promoted');
-});

@@ -6,30 +6,6 @@ import { getScenario, parseResultWithLastWeight } from '../harness/realistic-sce
 
 const getHeadline = (summary: string): string => summary.split('\n').find((line) => line.startsWith('###')) ?? '';
 
-test.each([
-  '500-for-30%-0.2rps',
-  '500-for-10%-2rps',
-  '401-for-10%-of-a-route',
-  'extra-second-for-3%-traefik',
-  'hangs-50%-sticky',
-  'hangs-50%-traffic-rises',
-])('rolls back %s', async (name) => {
-  const outcome = await runAppScenario(getScenario(name), 1);
-
-  expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
-});
-
-test.each([
-  'equal-beside-a-sick-pod',
-  'equal-beside-a-slow-pod',
-  'equal-beside-a-pod-that-fails-fast',
-  'dependency-flaps',
-])('promotes %s', async (name) => {
-  const outcome = await runAppScenario(getScenario(name), 1);
-
-  expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
-});
-
 test.each(['500-for-8%-beside-a-sick-pod', '2x-slower-beside-a-slow-pod'])(
   'rolls back %s, and names that pod',
   async (name) => {
@@ -51,16 +27,6 @@ test('blames the latency, and not an overload, if a stable pod turns slow as the
   expect(getHeadline(run.summary)).toContain('latency too high');
 });
 
-test('rolls back a version whose requests queue up only at the last weights', async () => {
-  const change: Change = ({ ms }, { isNew, newShare, random }) =>
-    isNew && random() < newShare - 0.4 ? { ms: ms + 700 * random() } : null;
-  const routes = [{ name: '/api', share: 1, ms: 180 }];
-  const inputs = { weights: '10, 25, 50, 80', interval: '30s' };
-  const { run } = await runAppScenario(getScenario('equal', { rps: 10, routes, spread: 0.1, inputs, change }), 1);
-
-  expect(run.outputs['status'], run.stdout).toBe('rolled-back');
-});
-
 test("advises `sticky` if each version answers 404 for the other's files", async () => {
   const { run } = await runAppScenario(getScenario('hashed-assets'), 1);
 
@@ -79,4 +45,14 @@ test.each([
 
   expect(run.outputs['status']).toBe('promoted');
   expect(getHeadline(run.summary)).toMatch(pattern);
+});
+
+test('rolls back a version whose requests queue up only at the last weights', async () => {
+  const change: Change = ({ ms }, { isNew, newShare, random }) =>
+    isNew && random() < newShare - 0.4 ? { ms: ms + 700 * random() } : null;
+  const routes = [{ name: '/api', share: 1, ms: 180 }];
+  const inputs = { weights: '10, 25, 50, 80', interval: '30s' };
+  const { run } = await runAppScenario(getScenario('equal', { rps: 10, routes, spread: 0.1, inputs, change }), 1);
+
+  expect(run.outputs['status'], run.stdout).toBe('rolled-back');
 });

@@ -56,7 +56,7 @@ const expectOnlyStableRuns = ({ sandbox: { cluster, github } }: RunningExample, 
   expect(github.violations).toEqual([]);
 };
 
-/** These examples release several Deployments, and are tested in monorepo.test.ts and examples-whole.test.ts. */
+/** These examples release several Deployments, and are tested in monorepo.test.ts and whole-release.test.ts. */
 const MULTI_DEPLOYMENT_EXAMPLES = ['monorepo', 'helm', 'apply'];
 
 describe.each(readAllExamples().filter(({ name }) => !MULTI_DEPLOYMENT_EXAMPLES.includes(name)))(

@@ -86,7 +86,7 @@ describe('an undeclared key of `with:`', () => {
       );
 
       expectRejected(shop, release, 'invalid-config');
-      expect(release.summary).toContain('`command: plan`');
+      expect(release.summary).toContain('`plan`');
     }),
   );
 

@@ -102,7 +102,7 @@ describe('a halted promotion', () => {
       await runUntilHalted(shop);
       const rollback = { ...TWO_STEP_INPUTS, command: 'rollback', image: '' };
       const rejectedRollback = await shop.release(rollback, buildNumberedRun(43));
-      const suggestedCommand = /`command: (\w+)`/.exec(rejectedRollback.outputs['reason'] ?? '')?.[1] ?? '';
+      const suggestedCommand = /`(\w+)` command/.exec(rejectedRollback.outputs['reason'] ?? '')?.[1] ?? '';
 
       expectStatus(rejectedRollback, 'rejected', 'command-refused', 1);
       expectStatus(

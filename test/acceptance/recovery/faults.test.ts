@@ -4,7 +4,7 @@ import { openSandboxEnvironment } from '../../e2e/faults/sandbox-world.ts';
 import { buildRandomFaultSchedule, describeFaultSchedule } from '../../e2e/faults/schedule.ts';
 import { formatTrialDiagnostics, listTrialProblems, runFaultTrial } from '../../e2e/faults/trial.ts';
 
-/** These seeds combine many faults in a short run. `npm run e2e -- schedules --full` runs hundreds of seeds. */
+/** These seeds combine many faults in a short run. `npm run explore` tries further faults. */
 const SEEDS = ['1', '11', '34', '53'];
 
 /**

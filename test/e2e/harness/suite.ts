@@ -17,9 +17,5 @@ export interface E2eSuite {
   readonly fullComponents?: readonly string[];
   /** Set if the suite runs Helm 3 and 4, which `real-node/build.sh` installs. */
   readonly needsHelm?: true;
-  /**
-   * Set if the suite needs a larger machine than the nightly run has. It runs only when named, and not with `--full`.
-   */
-  readonly isOnlyByName?: true;
   run(context: SuiteContext): Promise<void>;
 }

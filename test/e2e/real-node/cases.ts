@@ -34,8 +34,6 @@ export interface RealNodeCase extends RealNodeSetup {
   /** The case's name on the command line, and the suffix of its namespace. */
   readonly name: string;
   readonly title: string;
-  /** True if the case runs with `--short`, and therefore in `.ci/run`. */
-  readonly isShort?: boolean;
   /** True if the case must run alone. A JVM that shares the CPU fails its probes. */
   readonly runsAlone?: boolean;
   /** True if the case runs the image of the repository's Dockerfile. */
@@ -185,7 +183,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   ...BUSY_CASES,
   ...POD_CASES,
   ...LIBRARY_CASES,
-  { name: 'good', title: 'a good release', app: 'express', isShort: true, play: runGoodReleaseCase },
+  { name: 'good', title: 'a good release', app: 'express', play: runGoodReleaseCase },
   {
     name: 'keep-alive',
     title: '`route: replicas`; a connection pool never reaches the bad canary',
@@ -213,7 +211,6 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
     name: 'hang',
     title: "the canary hangs; analysed with Traefik's metrics",
     app: 'express',
-    isShort: true,
     play: createBadReleaseCase('hang', 2),
   },
   {
@@ -240,7 +237,6 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
     name: 'watchdog',
     title: 'the runner is killed at 50%, and the watchdog returns traffic to stable',
     app: 'express',
-    isShort: true,
     play: runLostRunnerCase,
   },
   ...SELECTOR_CASES,

@@ -99,7 +99,6 @@ export const LOGS_CASES: readonly RealNodeCase[] = [
     name: 'logs-node',
     title: '`preset: logs`; a Node.js worker fails 5% of its jobs',
     ...buildWorkerSetup('express'),
-    isShort: true,
     play: runFailingWorkerCase,
   },
   {

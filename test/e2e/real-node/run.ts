@@ -1,6 +1,6 @@
 // Tests the shipped bundle against a real kubelet and real apps. Client pods count the failed requests.
 //
-//    npm run e2e:node [-- CASE... --short --serve --build-only --list --logs FOLDER --kubeconfig FILE --registry HOST:PORT]
+//    npm run e2e:node [-- CASE... --serve --build-only --list --logs FOLDER --kubeconfig FILE --registry HOST:PORT]
 
 import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
@@ -30,7 +30,6 @@ const resolveSiblingFile = (file: string): string => join(import.meta.dirname, f
 const parseCommandLine = (): Options => {
   const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
   const options = {
-    short: flag,
     serve: flag,
     'build-only': flag,
     list: flag,
@@ -50,10 +49,7 @@ const parseCommandLine = (): Options => {
     throw new Error('--serve starts the local node, and takes neither a cluster nor cases');
   return {
     isServing: values.serve === true,
-    cases:
-      positionals.length > 0
-        ? selectCasesByName(positionals)
-        : REAL_NODE_CASES.filter(({ isShort }) => isShort || !values.short),
+    cases: positionals.length > 0 ? selectCasesByName(positionals) : REAL_NODE_CASES,
     isBuildOnly: values['build-only'] === true,
     logs: resolve(values.logs ?? fs.mkdtempSync(join(tmpdir(), 'canary-rollout-e2e-node-'))),
     cluster: kubeconfig === undefined || registry === undefined ? null : { kubeconfig: resolve(kubeconfig), registry },

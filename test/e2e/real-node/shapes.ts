@@ -554,7 +554,6 @@ export const SHAPE_CASES: readonly RealNodeCase[] = [
     name: 'helm-good',
     title: 'only the good release of `helm4-hook`',
     app: 'express',
-    isShort: true,
     deploy: createHookChartInstaller(4),
     play: (scene) => runGoodHookChartRelease(scene, 4, 2),
   },

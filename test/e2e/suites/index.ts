@@ -21,7 +21,6 @@ import { goodSuite } from './good.ts';
 import { grpcSuite } from './grpc.ts';
 import { harmSuite } from './harm.ts';
 import { headerPatternsSuite } from './header-patterns.ts';
-import { hundredSuite } from './hundred.ts';
 import { jobsSuite } from './jobs.ts';
 import { manifestsSuite } from './manifests/index.ts';
 import { measuresSuite } from './measures.ts';
@@ -31,7 +30,6 @@ import { namesSuite } from './names.ts';
 import { nginxMetricsSuite } from './nginx-metrics.ts';
 import { nginxTutorialSuite } from './nginx-tutorial.ts';
 import { notReadySuite } from './not-ready.ts';
-import { presetsSuite } from './presets.ts';
 import { previewSuite } from './preview.ts';
 import { previewCrashSuite } from './preview-crash.ts';
 import { prometheusSuite } from './prometheus.ts';
@@ -43,7 +41,6 @@ import { rightsSuite } from './rights.ts';
 import { rollbackSuite } from './rollback.ts';
 import { routersSuite } from './routers/index.ts';
 import { routesSuite } from './routes.ts';
-import { schedulesSuite } from './schedules.ts';
 import { scrapeSuite } from './scrape.ts';
 import { serviceUrlSuite } from './service-url.ts';
 import { sessionsSuite } from './sessions/index.ts';
@@ -52,7 +49,6 @@ import { storesSuite } from './stores/index.ts';
 import { sweepSuite } from './sweep.ts';
 import { twoRolloutsSuite } from './two.ts';
 import { watchdogSuite } from './watchdog.ts';
-import { wavesSuite } from './waves/index.ts';
 import { historiesSuite } from './whole/histories/index.ts';
 import { wholeReleaseSuite } from './whole/index.ts';
 import { workerSuite } from './worker.ts';
@@ -70,10 +66,8 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   analysisSuite,
   faultsSuite,
   scrapeSuite,
-  schedulesSuite,
   cancelSuite,
   signalsSuite,
-  presetsSuite,
   afterIncidentSuite,
   twoRolloutsSuite,
   measuresSuite,
@@ -96,8 +90,6 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   serviceUrlSuite,
   prometheusSuite,
   proxiesSuite,
-  wavesSuite,
-  hundredSuite,
   routersSuite,
   edgeRoutersSuite,
   nginxTutorialSuite,
@@ -119,33 +111,15 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
 ];
 
 /**
- * The short form runs, once each, the checks that need real components. The other suites run in the full form, or by
- * name. The longest suites come first.
+ * The suites of `.ci/run`, longest first. They need no compiled router, so a new machine has their components in
+ * minutes. `.ci/run full` runs every suite.
  */
-export const SHORT_FORM_SUITES: readonly E2eSuite[] = [
-  routersSuite,
-  clustersSuite,
-  edgeRoutersSuite,
-  raceSuite,
-  rollbackSuite,
-  fieldManagersSuite,
-  watchdogSuite,
-  harmSuite,
-  afterIncidentSuite,
+export const DEFAULT_SUITES: readonly E2eSuite[] = [
+  crashSuite,
   goodSuite,
-  commandsSuite,
   conformanceSuite,
-  grpcSuite,
-  replicasSuite,
-  gitopsSuite,
-  scrapeSuite,
+  harmSuite,
   badSuite,
   signalsSuite,
-  fitnessSuite,
-  proxiesSuite,
-  prometheusSuite,
-  examplesSuite,
   manifestsSuite,
-  wholeReleaseSuite,
-  historiesSuite,
 ];

@@ -17,7 +17,7 @@ const runRouterUnitTests = async (folder: string): Promise<unknown> => {
     '--root',
     REPOSITORY_ROOT,
     '--project',
-    'units',
+    'quick-unit',
     'test/unit/adapters/routers',
     '--reporter',
     'json',

@@ -51,7 +51,7 @@ export interface HelmApp {
 
 export interface HelmCase {
   readonly name: string;
-  /** The Helm versions that the short form, and so CI, runs. The full form runs both. */
+  /** The Helm versions that the short form runs. The full form runs both. */
   readonly short: readonly HelmMajor[];
   /** Set if the case applies to only one Helm version. */
   readonly only?: HelmMajor;

@@ -23,6 +23,7 @@ const describeNamedRoute = ({
   const metric = {
     spec: { kind: 'latency', unit: 'ms' },
     state: { counts },
+    slowdown: null,
     newPods: { repeatedSlowdown: { level: 1.7, requests: 104 } },
     assessment: { kind: 'certain' },
     ...fields,

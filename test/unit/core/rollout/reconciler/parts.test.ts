@@ -295,7 +295,7 @@ describe('chooseRoute', () => {
     const chosen = await choose(['checkout', 'internal']);
 
     expect(chosen).toMatchObject({ ok: false, problem: { code: 'ambiguous-route' } });
-    expect(chosen.ok ? null : chosen.problem.advice).toContain('  split/internal');
+    expect(chosen.ok ? null : chosen.problem.snippet?.text).toContain('  split/internal');
   });
 
   test('reports `route-not-found` if no route points to the Service', async () => {

@@ -1,3 +1,0 @@
-import { registerScenarioSample } from './run-scenarios.ts';
-
-registerScenarioSample();
