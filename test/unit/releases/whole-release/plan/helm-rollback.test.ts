@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { loadHelmRollback } from '../../../../../src/releases/whole-release/plan/helm-rollback.ts';
+import { createFakeCluster } from '../../../../fakes/cluster.ts';
+import { object, setUp, toRef } from './fixtures.ts';
+
+const config = (name: string, revision: number) => object(`ConfigMap/${name}`, { data: { revision: `${revision}` } });
+const LIVE = { wasLive: true };
+const FAILED = { wasLive: false };
+const FAILED_ROLLBACK = { wasLive: false, isRollback: true };
+
+// The third column has the revisions at which the chart's two ConfigMaps are in the cluster.
+test.each<[string, object[], [number, number], number[] | string[]]>([
+  ['goes back one revision', [LIVE, LIVE, LIVE], [3, 3], [3, 2]],
+  ['skips a revision that was never live', [LIVE, FAILED, LIVE], [3, 3], [3, 1]],
+  ['takes back an upgrade that failed halfway', [LIVE, LIVE, FAILED], [2, 3], [3, 2]],
+  ['takes back the last of two failed upgrades', [LIVE, FAILED, FAILED], [3, 3], [3, 1]],
+  ['ignores a failed upgrade that wrote nothing', [LIVE, LIVE, FAILED], [2, 2], [2, 1]],
+  ['repeats a failed rollback', [LIVE, LIVE, FAILED_ROLLBACK], [1, 2], [2, 1]],
+  ['repeats the failed rollback of a failed upgrade', [LIVE, LIVE, FAILED, FAILED_ROLLBACK], [2, 2], [3, 2]],
+  ['is rejected after the first revision', [LIVE], [1, 1], ['rollback-no-helm-revision']],
+  ['is rejected after a failed install', [FAILED], [1, 1], ['rollback-no-helm-revision']],
+])('a Helm rollback %s', async (_, revisions, [a, b], expected) => {
+  const cluster = {
+    ...createFakeCluster({ objects: [config('a', a), config('b', b)] }),
+    listKinds: async () => ({ kind: 'ok', value: [{ ...toRef('ConfigMap'), isNamespaced: true }] }),
+  };
+  const hooks = { configHooks: [], persistentHooks: [], allPersistentHooks: [] };
+  const readRevision = async (_helm: unknown, number: number) => ({
+    ok: true,
+    value: { ...hooks, number, objects: [config('a', number), config('b', number)] },
+  });
+  const { planning, report } = setUp([], {}, { cluster, readRevision, objectsToRestore: new Map() });
+  const history = revisions.map((fields, index) => ({ number: index + 1, restoredRevision: null, ...fields }));
+  const result = await loadHelmRollback(
+    planning,
+    { command: { releaseName: 'shop' } } as never,
+    history as never,
+    report,
+  );
+  expect(
+    result.ok
+      ? [result.value.rollback.currentRevision, result.value.rollback.targetRevision]
+      : result.problem.map(({ rule }) => rule),
+  ).toEqual(expected);
+});
