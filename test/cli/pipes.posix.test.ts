@@ -20,6 +20,20 @@ const getExitCodeAndStatus = (run: FinishedProcess): readonly unknown[] => [run.
 
 describe.concurrent('the CLI without a terminal', () => {
   test(
+    "prints a server's error as the server wrote it",
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const message = 'the job token has no access to this agent';
+      shop.cluster.faults.push({
+        matches: () => true,
+        answer: { kind: 'status', code: 403, reason: 'Forbidden', message },
+      });
+      const { stdout, stderr } = await laptop.run(['status', 'checkout', '-n', 'shop']);
+
+      expect(`${stdout}${stderr}`).toContain(message);
+    }),
+  );
+
+  test(
     'run needs --yes, finds the config from a subfolder and prints only JSON, and rollback undoes it',
     withLaptopAndCluster({}, async (laptop, shop) => {
       laptop.write('.github/canary.yml', 'deployment: checkout\nweights: [30]\ninterval: 1s\ndrain: 1s\n');
