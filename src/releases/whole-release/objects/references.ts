@@ -21,7 +21,11 @@ const podSpecRefersTo = (podSpec: UnknownRecord, object: KubeObject): boolean =>
   if (kind !== 'Service')
     return listConfigNames(podSpec).some((config) => isSameConfig(config, { kind, name: metadata.name }));
   const containers = [podSpec['containers'], podSpec['initContainers']].flatMap(asRecordArray);
-  const settings = containers.map(({ env, args }) => [asRecordArray(env).map(({ value }) => value), args]);
+  const settings = containers.map(({ env, command, args }) => [
+    asRecordArray(env).map(({ value }) => value),
+    command,
+    args,
+  ]);
   return hasServiceAddress(settings, object);
 };
 

@@ -141,8 +141,13 @@ const isNeededByKeptObjects = (
     const isSelected = (workload: KubeObject): boolean => policySelectsWorkload(object, workload);
     return kept.some(isSelected) && !others.some(isSelected);
   }
-  const isKeptAccount = (subject: UnknownRecord): boolean =>
-    kept.some(({ kind, metadata }) => kind === subject['kind'] && metadata.name === subject['name']);
+  const isKeptAccount = ({ kind, name, namespace }: UnknownRecord): boolean =>
+    kept.some(
+      (account) =>
+        account.kind === kind &&
+        account.metadata.name === name &&
+        (!namespace || (account.metadata.namespace ?? namespace) === namespace),
+    );
   const subjects = asArray(object['subjects']).map(asRecord);
   return subjects.length > 0 && subjects.every(isKeptAccount);
 };

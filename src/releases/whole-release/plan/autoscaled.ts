@@ -40,7 +40,7 @@ export const findAutoscaledWorkloads = async (
   // KEDA's ScaledObject owns a HorizontalPodAutoscaler, which is deleted with it.
   const isDeleted = ({ kind, metadata }: KubeObject): boolean =>
     [{ kind, name: metadata.name }, ...(metadata.ownerReferences ?? [])].some((object) =>
-      deleted.some((ref) => ref.kind === object.kind && ref.name === object.name),
+      deleted.some((ref) => ref.namespace === namespace && ref.kind === object.kind && ref.name === object.name),
     );
   // The release's own autoscalers count even if they are new, or if KEDA is paused and so has no HPA.
   const releasedAutoscalers = items

@@ -31,18 +31,17 @@ export const listPortChanges = (items: readonly PlannedObject[], stable: KubeObj
 export const listRemovedServicePorts = ({ before, after }: PortChange): readonly number[] =>
   before.filter((port) => !after.some((other) => isSameServicePort(port, other))).map(({ port }) => port);
 
-const isServiceDeleted = ({ changes }: PlannedWholeRelease, name: string | null): boolean =>
-  changes.some(({ ref, action }) => action === 'delete' && isCoreService(ref) && ref.name === name);
+const isServiceDeleted = ({ changes }: PlannedWholeRelease, { namespace, service }: Target): boolean =>
+  changes.some(
+    ({ ref, action }) =>
+      action === 'delete' && isCoreService(ref) && ref.namespace === namespace && ref.name === service,
+  );
 
 /** True if the release removes the Service or a port to which the route sends today. */
-export const removesRouteBackend = (
-  { plan, items }: WholeReleasePlan,
-  { service }: Target,
-  stable: KubeObject,
-): boolean =>
-  isServiceDeleted(plan, service) ||
+export const removesRouteBackend = ({ plan, items }: WholeReleasePlan, target: Target, stable: KubeObject): boolean =>
+  isServiceDeleted(plan, target) ||
   listPortChanges(items, stable).some(
-    (change) => change.service === service && listRemovedServicePorts(change).length > 0,
+    (change) => change.service === target.service && listRemovedServicePorts(change).length > 0,
   );
 
 const resolveContainerPort = (workload: KubeObject | null, port: string): string | undefined => {
@@ -90,7 +89,7 @@ export const checkServiceChanges = (
     checkTargetPortMoves(change, canary, plan, report);
   if (!removesRouteBackend(releasePlan, plan.target, canary.stable)) return;
   const where = `Service ${plan.target.service}`;
-  const subject = isServiceDeleted(releasePlan.plan, plan.target.service) ? where : `a port of ${where}`;
+  const subject = isServiceDeleted(releasePlan.plan, plan.target) ? where : `a port of ${where}`;
   const message = `The release removes ${subject}. Requests to it fail until their route or client has switched`;
   const advice =
     'To lose none, use two releases. First add the new Service or port and switch to it. Then remove the old one';

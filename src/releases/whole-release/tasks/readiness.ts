@@ -75,7 +75,7 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     const replicas =
       Number(asRecord(live['spec'])['replicas'] ?? asRecord(live['status'])['desiredNumberScheduled']) || 1;
     const limitMs = context.readyTimeoutMs * Math.max(1, replicas);
-    const images = JSON.stringify(listWorkloadImages(live));
+    const images = listWorkloadImages(live).map(({ image }) => image);
     const runsCurrentImages = (pod: KubeObject): boolean =>
       listWorkloadImages({ ...pod, spec: { template: pod } }).every(({ image }) => images.includes(image));
     const { pods, wait } = await readWorkloadPods(context, live);

@@ -26,6 +26,7 @@ test.each([
   [[], build('Pod web other', { spec: POD_SPEC })],
   [['Service db'], build('StatefulSet', { spec: { serviceName: 'db', template: { spec: { containers: [] } } } })],
   [['Service db'], build('ConfigMap', { data: { A: 'api.other.svc', B: 'db.shop.svc' } })],
+  [['Service api'], build('Pod', { spec: { containers: [{ command: ['worker', '--url=api:80'] }] } })],
   [['Role db'], build('RoleBinding', { roleRef: { kind: 'Role', name: 'db' } })],
   [['Service api'], build('Ingress', { spec: { defaultBackend: { service: { name: 'api' } } } })],
   [[], build('Database', { spec: { selector: { app: 'db' }, scaleTargetRef: { name: 'api' } } })],
@@ -53,6 +54,8 @@ test.each([
   [[ACCOUNT, { ...ACCOUNT, name: 'web' }], false],
   [[{ ...ACCOUNT, kind: 'Group' }], false],
   [[], false],
+  [[{ kind: 'ServiceAccount', name: 'db', namespace: 'shop' }], true],
+  [[{ kind: 'ServiceAccount', name: 'db', namespace: 'other' }], false],
 ])('a binding for %j stays with the ServiceAccount db: %s', (subjects, expected) => {
   const binding = build('RoleBinding', { subjects });
   expect(withNeededObjects([build('ServiceAccount db')], [binding]).includes(binding)).toBe(expected);

@@ -126,8 +126,10 @@ test.each([
   ['adding a port', [toPorts('web', 82, 81, 80)], [], false],
   ['dropping ports of other Services', [toPorts('admin', 80), toPorts('web/other', 80)], [], false],
   ['deleting its Service', [], ['Secret/a', 'Service/web'], true],
-  ['deleting other objects', [], ['Secret/web', 'Service/api'], false],
+  ['deleting other objects', [], ['Secret/web', 'Service/api', 'Service/web/other'], false],
 ])("decides whether %s removes the route's backend", (_, items, deleted, expected) => {
   const changes = [...items, ...deleted.map((id) => ({ ref: toRef(id), action: 'delete' }))];
-  expect(removesRouteBackend({ items, plan: { changes } } as never, { service: 'web' } as never, WEB)).toBe(expected);
+  expect(
+    removesRouteBackend({ items, plan: { changes } } as never, { namespace: 'shop', service: 'web' } as never, WEB),
+  ).toBe(expected);
 });

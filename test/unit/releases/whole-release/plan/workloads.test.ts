@@ -44,7 +44,7 @@ test.each<
   ['the second HPA targets it', { live: [scaler(`${HPA}2`, 'Deployment/api'), scaler(HPA)] }, true],
   ['HPAs target others', { live: [scaler(`${HPA}2`, 'Deployment/api'), scaler(HPA, 'StatefulSet/web')] }, false],
   ['its HPA is deleted', { deleted: ['Secret/a', HPA] }, false],
-  ['other objects are deleted', { deleted: ['Secret/a', `${HPA}2`] }, true],
+  ['other objects are deleted', { deleted: ['Secret/a', `${HPA}2`, `${HPA}/other`] }, true],
   ['the owner of its HPA is deleted', { live: [KEDA_HPA], deleted: ['ScaledObject/b'] }, false],
   ['it gets a ScaledObject', { live: [], added: [scaler('ScaledObject/a')] }, true],
   ['another namespace gets one', { live: [], added: [scaler('ScaledObject/a/other')] }, false],

@@ -22,7 +22,7 @@ test.each([
 test.each([
   ['app:20', {}, 59_999, 'waiting'],
   ['app:20', {}, 60_000, 'canary-not-ready'],
-  ['app:19', {}, 60_000, 'waiting'],
+  ['app:2', {}, 60_000, 'waiting'],
   ['app:20', { deletionTimestamp: '2026-03-01T09:00:00Z' }, 60_000, 'waiting'],
   ['app:20', { labels: { app: 'other' } }, 60_000, 'waiting'],
   ['app:20', { namespace: 'other' }, 60_000, 'waiting'],
