@@ -26,4 +26,4 @@ files:
             - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
 ends: rejected invalid-config
 rules: [manifest-namespace-mismatch]
-shows: ["`namespace: shop`"]
+shows: ["`shop`"]

@@ -4,7 +4,7 @@ base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
 rules: [revision-history-zero]
-shows: ['command: rollback']
+shows: ['`rollback`']
 ---
 kind: Deployment
 spec:
