@@ -2,9 +2,9 @@
 // test/acceptance/analysis/ has whole releases for what the verdicts lead to.
 import { describe, expect, test } from 'vitest';
 import { getScenario } from '../../acceptance/harness/realistic-scenarios.ts';
-import { chainChanges, injectFault, matchEveryRequest } from '../../sandbox/app/faults.ts';
+import { type Change, chainChanges, injectFault, matchEveryRequest } from '../../sandbox/app/faults.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../sandbox/app/incidents.ts';
-import { type Change, type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
+import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import { runAnalysedRelease } from '../analysis/app/release.ts';
 
 const analyse = async (scenario: Scenario, seed: number) => {

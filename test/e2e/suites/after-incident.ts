@@ -4,10 +4,10 @@ import { expectClusterRestored, expectRunStatus, openCase, runActionOnStack } fr
 import { simulateIncident } from '../harness/incident.ts';
 import { getArrayAtPath, getNumberAtPath } from '../harness/json.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildPresetMetricsInput } from '../harness/presets.ts';
 import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import { PROMETHEUS_URL } from '../stack/settings.ts';
-import { buildPresetMetricsInput } from './presets.ts';
 
 const NAMESPACE = 'after-incident';
 /** Stable's error rate is so low that chance cannot roll back the good release. */

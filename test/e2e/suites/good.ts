@@ -13,11 +13,11 @@ import {
 } from '../harness/case.ts';
 import { getArrayAtPath, getNumberAtPath } from '../harness/json.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildPresetMetricsInput, expectTraefikPresetResults } from '../harness/presets.ts';
 import { createAccountWithPermissions, parsePrintedPermissions } from '../harness/roles.ts';
 import { buildShortReleaseInputs, HTTP_METRICS, type SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import type { WeightSpan } from '../harness/weight-watch.ts';
-import { buildPresetMetricsInput, expectTraefikPresetResults } from './presets.ts';
 
 const WEIGHTS = [5, 20, 50] as const;
 /** The next weight needs no more pods, so this step has only the requests that recur. */

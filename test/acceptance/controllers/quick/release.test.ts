@@ -20,7 +20,10 @@ describe.each(['Flagger', 'Argo', 'Argo with workloadRef'] as const)('a release 
         '20 passed',
         '50 passed',
       ]);
-      expect(goodRelease.annotations).toEqual([]);
+      // The sandbox's Rollout declares no analysis, while its Canary has metrics.
+      expect(goodRelease.annotations).toMatchObject(
+        name === 'Flagger' ? [] : [{ properties: { title: 'Not analysed' } }],
+      );
       expect(shop.cluster.writes().filter(({ verb }) => verb !== 'patch')).toEqual([]);
       expectStatus(await shop.start().ended, 'unchanged', 'already-running', 0);
       expectControllerRolloutEnded(shop, GOOD_IMAGE);
