@@ -132,8 +132,8 @@ const planFullFormCrashes = async (
 /** Every good release with these inputs makes at least this many writes. */
 const MIN_WRITES_PER_RELEASE = 40;
 
-/** The stages in which the watchdog has traffic to return to stable. */
-const WATCHDOG_STAGES = ['progressing/scale to 70', 'progressing/shift to 70', 'promoting/all-traffic'] as const;
+/** The stages that always write, and in which the watchdog has traffic to return to stable. */
+const WATCHDOG_STAGES = ['progressing/shift to 70', 'promoting/all-traffic'] as const;
 
 /**
  * Picks a random write from each third of a good release, with the recovery mechanisms taking turns. Adds one crash for
