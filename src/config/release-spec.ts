@@ -20,7 +20,7 @@ import { withDefaultRule } from './text/reporter.ts';
  * https://docs.github.com/en/enterprise-server@3.15/actions/writing-workflows/choosing-what-your-workflow-does/passing-information-between-jobs
  */
 const DROPPED_OUTPUT_HINT =
-  '. If it is the output of a workflow job, note that GitHub drops outputs that contain a secret, such as a registry name';
+  '. In CI, the output of another job is dropped if it contains a secret, such as a registry name';
 
 /**
  * Builds the spec for `run`, `plan` or `rollback`, and checks the constraints between inputs. Returns null if a
