@@ -8,7 +8,7 @@ import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import { runAnalysedRelease } from '../analysis/app/release.ts';
 
 const analyse = async (scenario: Scenario, seed: number) => {
-  const { sticky: _sticky, ...ignoredInputs } = scenario.inputs ?? {};
+  const { sticky: _sticky, allow: _allow, ...ignoredInputs } = scenario.inputs ?? {};
   expect(ignoredInputs, 'only a whole release reads these inputs').toEqual({});
   const result = await runAnalysedRelease(scenario, seed);
   return { ...result, status: result.reason === null ? 'promoted' : 'rolled-back', reasonCode: result.reason?.code };
