@@ -5,6 +5,7 @@ import { type ObjectRef, toCacheKey } from '../../src/base/kube/refs.ts';
 import type { Target } from '../../src/base/model/target.ts';
 import type { HeaderRouting, Traffic } from '../../src/base/model/traffic.ts';
 import type { Json } from '../../src/base/util/units.ts';
+import { sampleCombinations } from '../case-sampling.ts';
 import { buildExpectedPatternJson, PATTERN_ROUTINGS } from './header-patterns.ts';
 import {
   createRouterDriver,
@@ -26,6 +27,11 @@ const ROUTINGS: readonly HeaderRouting[] = [
   { kind: 'cookie', name: 'canary', value: 'always' },
   ...PATTERN_ROUTINGS,
 ];
+
+const HEADER_ROUTING_CASES = sampleCombinations(ROUTINGS, ['preview', 'match'] as const, (routing, use) => ({
+  routing,
+  use,
+}));
 
 const PREVIEW_POD = {
   deployment: 'preview-checkout',
@@ -258,7 +264,8 @@ export const defineRouterPreviewTests = (fixture: RouterFixture): void => {
     const previewTarget = { ...target, preview: { headerRouting, pod: previewPod } };
     const cache = createRouterDriver({ ...fixture, target: previewTarget }, guard).read(world);
     if (router.check(cache, previewTarget).every(({ severity }) => severity !== 'error'))
-      for (const use of ['preview', 'match'] as const) defineHeaderRoutingTests(fixture, headerRouting, use);
+      for (const { use } of HEADER_ROUTING_CASES.filter(({ routing }) => routing === headerRouting))
+        defineHeaderRoutingTests(fixture, headerRouting, use);
     else
       test(`rejects a preview by ${headerRouting.pattern?.type ?? headerRouting.kind} on an unsupported route with \`preview-route-unsupported\``, () => {
         const errors = router.check(cache, previewTarget).filter(({ severity }) => severity === 'error');

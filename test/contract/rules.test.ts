@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { CATALOGS_BY_HEADING } from '../../scripts/rules.ts';
 import { listRepositoryFiles, readRepositoryFile, stripSourceComments } from '../../scripts/sources.ts';
 import { RULE_CATALOG } from '../../src/base/findings/catalog/index.ts';
-import { listScenarioFiles, loadConfigTable, loadScenario } from '../scenarios/load.ts';
 
 const ruleIds = Object.values(CATALOGS_BY_HEADING).flatMap(Object.keys);
 
@@ -23,8 +22,9 @@ test('every pre-flight rule id is used in src/', () => {
 test('every rule id is named in a test or a scenario', () => {
   const testFiles = listRepositoryFiles('test/**/*.test.ts', 'test/conformance/*.ts');
   const code = testFiles.map((file) => stripSourceComments(readRepositoryFile(file))).join('\n');
-  const scenarios = [...listScenarioFiles().map(loadScenario), ...loadConfigTable()];
-  const namedIds = new Set([...(code.match(/[\w-]+/g) ?? []), ...scenarios.flatMap(({ rules }) => rules)]);
+  // Parsing all scenarios as YAML would take seconds.
+  const scenarios = listRepositoryFiles('test/scenarios/*/**/*.yaml').map(readRepositoryFile).join('\n');
+  const namedIds = new Set(`${code} ${scenarios.match(/^ *rules: \[.*/gm)}`.match(/[\w-]+/g));
 
   expect(ruleIds.filter((id) => !namedIds.has(id))).toEqual([]);
 });

@@ -49,7 +49,7 @@ const isObjectWrite = ({ verb, resource, dryRun }: AuditEntry): boolean =>
 describe.concurrent('a temporary API server fault', () => {
   const cases = sampleCombinations(API_FAULTS, PHASES, (apiFault, phase) => ({ ...apiFault, phase }));
 
-  test.each(cases)('promotes although the API server $what while the release is $phase', (apiFault) =>
+  test.each(cases)('promotes although the API server $description while the release is $phase', (apiFault) =>
     inShop({ rps: 50 }, async (shop) => {
       const { answer, times, phase, isWriteOnly } = apiFault;
       const matches = (call: AuditEntry): boolean =>
@@ -101,7 +101,7 @@ describe.concurrent('a lasting metrics provider outage', () => {
   );
 
   test.each(cases.filter(({ phase }) => phase === 'progressing'))(
-    'rolls back for lack of data if the metrics provider $what during a step',
+    'rolls back for lack of data if the metrics provider $description during a step',
     ({ answer }) =>
       inShop({ rps: 50 }, async (shop) => {
         startProviderOutage(shop, answer, 'progressing');
@@ -115,7 +115,7 @@ describe.concurrent('a lasting metrics provider outage', () => {
   );
 
   test.each(cases.filter(({ phase }) => phase === 'committed'))(
-    'finishes the promotion if the metrics provider $what past the point of no return',
+    'finishes the promotion if the metrics provider $description past the point of no return',
     ({ answer }) =>
       inShop({ rps: 50 }, async (shop) => {
         startProviderOutage(shop, answer, 'committed');

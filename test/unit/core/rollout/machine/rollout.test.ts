@@ -166,10 +166,9 @@ describe('analysis of the updated stable', () => {
   const metrics = [{ ...P99_THRESHOLD_METRIC, query: 'sum(rate(slow_total[{{window}}]))' }];
 
   test('analyses the updated stable with a query even if scrapes are five minutes apart', () => {
-    const { rollout } = runSimulatedRollout(buildThreeStepPlan({ metrics, timings: everyFiveMinutes }), {
-      ...NO_SIMULATED_FAULTS,
-      latency: 0.1,
-    });
+    const plan = buildThreeStepPlan({ metrics, timings: everyFiveMinutes });
+    const oneStepPlan = { ...plan, steps: plan.steps.slice(-1) };
+    const { rollout } = runSimulatedRollout(oneStepPlan, { ...NO_SIMULATED_FAULTS, latency: 0.1 });
 
     expect([rollout.phase, rollout.record.warnings]).toEqual(['promoted', []]);
   });

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import type { Rollout } from '../../../../src/base/model/rollout.ts';
-import { isNonCounterSeries } from '../../../../src/core/analysis/counting/no-counter.ts';
-import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
-import { createRandomStream } from '../../../sandbox/random.ts';
+import type { Rollout } from '../../../../../src/base/model/rollout.ts';
+import { isNonCounterSeries } from '../../../../../src/core/analysis/counting/no-counter.ts';
+import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';
+import { createRandomStream } from '../../../../sandbox/random.ts';
 import {
   buildErrorCounterSample,
   buildRolloutAtFirstWeight,
   getFirstMetricState,
   ROLLOUT_START,
   withTrafficReturningToStable,
-} from '../rollout/metric-polls.ts';
+} from '../../rollout/metric-polls.ts';
 
 const SCRAPE_SECONDS = 15;
 /** The scrape times of 15 minutes, in seconds. */

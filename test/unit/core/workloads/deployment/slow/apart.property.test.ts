@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseDeployment } from '../../../../../src/base/kube/deployment.ts';
-import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../src/base/kube/selecting.ts';
-import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
-import { chooseCaseCount } from '../../../../case-sampling.ts';
-import { parseLabelSelector } from '../../../../sandbox/cluster/selectors.ts';
+import { parseDeployment } from '../../../../../../src/base/kube/deployment.ts';
+import type { KubeObject } from '../../../../../../src/base/kube/objects.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../../src/base/kube/selecting.ts';
+import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';
+import { chooseCaseCount } from '../../../../../case-sampling.ts';
+import { parseLabelSelector } from '../../../../../sandbox/cluster/selectors.ts';
 import {
   buildCacheForTarget,
   buildClusterIpService,
@@ -15,7 +15,7 @@ import {
   type LabelMap,
   resolveTargetOrThrow,
   resolveWorkloadFromObjects,
-} from './world.ts';
+} from '../world.ts';
 
 const LABEL_VALUE_PATTERN = /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/;
 

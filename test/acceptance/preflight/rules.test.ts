@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { runCommandJob } from '../../harness/rollout-control.ts';
+import { runCommandJob } from '../harness/rollout-control.ts';
 import {
   expectRejected,
   GOOD_IMAGE,
@@ -11,7 +11,7 @@ import {
   runActionWithoutCluster,
   type Shop,
   type StepInputs,
-} from '../../harness/shop.ts';
+} from '../harness/shop.ts';
 
 const decodeEntities = (text: string): string =>
   text.replace(/&#(\d+);/g, (_, digits: string) => String.fromCodePoint(Number(digits))).replaceAll('\u200b', '');

@@ -5,9 +5,9 @@ import {
   buildInitConfigFile,
   buildInitWorkflowFile,
   type InitInputValues,
-} from '../../../../../src/front-ends/cli/init/files.ts';
-import { replaceSecretsWithReferences } from '../../../../../src/front-ends/cli/init/secret-references.ts';
-import { splitShellWords } from '../../../../../src/releases/whole-release/helm/words.ts';
+} from '../../../../../../src/front-ends/cli/init/files.ts';
+import { replaceSecretsWithReferences } from '../../../../../../src/front-ends/cli/init/secret-references.ts';
+import { splitShellWords } from '../../../../../../src/releases/whole-release/helm/words.ts';
 
 interface WorkflowStep {
   readonly env?: InitInputValues;

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { PodInterval } from '../../../../src/core/analysis/service/history.ts';
-import { estimateDispersionAndTolerance } from '../../../../src/core/analysis/service/overdispersion-estimate.ts';
-import { chooseCaseCount } from '../../../case-sampling.ts';
-import { createMulberry32Random } from '../rollout/random.ts';
-import { drawPoissonCount } from '../rollout/stable-history.ts';
+import type { PodInterval } from '../../../../../src/core/analysis/service/history.ts';
+import { estimateDispersionAndTolerance } from '../../../../../src/core/analysis/service/overdispersion-estimate.ts';
+import { chooseCaseCount } from '../../../../case-sampling.ts';
+import { createMulberry32Random } from '../../rollout/random.ts';
+import { drawPoissonCount } from '../../rollout/stable-history.ts';
 
 /** The seed is fixed, and fast-check prints it when a property fails. */
 const PROPERTY_OPTIONS = { seed: 20_261_228, numRuns: chooseCaseCount(150, 1_500) };

@@ -1,23 +1,23 @@
 import { describe, expect, test } from 'vitest';
-import { deserialiseRollout, serialiseRollout } from '../../../../src/adapters/state/saved-rollout.ts';
-import type { Rollout } from '../../../../src/base/model/rollout.ts';
-import { calibrateMetric } from '../../../../src/core/analysis/service/calibration.ts';
+import { deserialiseRollout, serialiseRollout } from '../../../../../src/adapters/state/saved-rollout.ts';
+import type { Rollout } from '../../../../../src/base/model/rollout.ts';
+import { calibrateMetric } from '../../../../../src/core/analysis/service/calibration.ts';
 import {
   addReferenceCountsToDispersionEstimate,
   createDispersionState,
   estimateDispersion,
   recordFailureBurstsOfTestedVersion,
-} from '../../../../src/core/analysis/service/overdispersion.ts';
-import { listSimulationCells, SHORT_RUNS_PER_CELL } from '../../../bench/analysis/cells.ts';
-import { simulateCell } from '../../../bench/analysis/simulate.ts';
+} from '../../../../../src/core/analysis/service/overdispersion.ts';
+import { listSimulationCells, SHORT_RUNS_PER_CELL } from '../../../../bench/analysis/cells.ts';
+import { simulateCell } from '../../../../bench/analysis/simulate.ts';
 import {
   buildRolloutAtFirstWeight,
   getFirstMetricState,
   recordCounterTotals,
   recordLatencyTotals,
-} from '../rollout/metric-polls.ts';
-import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
-import { LATENCY_HISTOGRAM_METRIC } from '../rollout/verdict-builders.ts';
+} from '../../rollout/metric-polls.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../../rollout/plan.ts';
+import { LATENCY_HISTOGRAM_METRIC } from '../../rollout/verdict-builders.ts';
 
 const NO_HISTORY_CALIBRATION = { ...calibrateMetric(COUNTED_ERROR_METRIC, null, 1), evidenceWeight: 1 };
 

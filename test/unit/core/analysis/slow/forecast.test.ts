@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { Forecast, MetricPowerAnalysis } from '../../../../src/base/model/forecast.ts';
-import type { LatencySpec, MetricSpec } from '../../../../src/base/model/metric-spec.ts';
-import type { Calibration, Plan } from '../../../../src/base/model/plan.ts';
-import type { Sample } from '../../../../src/base/model/sample.ts';
-import { buildPlanForecast } from '../../../../src/core/analysis/forecast/forecast.ts';
-import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
+import type { Forecast, MetricPowerAnalysis } from '../../../../../src/base/model/forecast.ts';
+import type { LatencySpec, MetricSpec } from '../../../../../src/base/model/metric-spec.ts';
+import type { Calibration, Plan } from '../../../../../src/base/model/plan.ts';
+import type { Sample } from '../../../../../src/base/model/sample.ts';
+import { buildPlanForecast } from '../../../../../src/core/analysis/forecast/forecast.ts';
+import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../../rollout/plan.ts';
 import {
   buildTestCalibration,
   CALIBRATED_ANALYSIS,
@@ -13,7 +13,7 @@ import {
   intervalsToCounterSample,
   intervalsToHistogramSample,
   type StableTrafficOptions,
-} from '../rollout/stable-history.ts';
+} from '../../rollout/stable-history.ts';
 
 const LATENCY_METRIC: LatencySpec = {
   ...COUNTED_ERROR_METRIC,
