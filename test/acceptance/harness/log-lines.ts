@@ -21,7 +21,6 @@ export const CLUSTER_BLAMED = /The cluster kept the pods from running/;
 export const HOLDING_WEIGHT = /Holding for/;
 export const HOLDING_50_S = /Holding for 50s/;
 export const JOB_RUNNING = /The Job k8s\/smoke.yaml is running/;
-export const NO_ENDPOINTS = /has no endpoints/;
 export const NO_STABLE_PODS = /no longer selects any stable pod/;
 export const PAUSE_REQUESTED = /Received `pause`/;
 export const POD_PROGRESS = /pods? (updated|ready)/;

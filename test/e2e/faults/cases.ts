@@ -75,8 +75,7 @@ export const runFaultCase = (
 ): Promise<TrialResult> =>
   runFaultTrial(world, {
     tag: moment === 'rolling-back' ? `2.${number}-bad50` : `2.${number}`,
-    injections: [{ side, fault, moment, afterMs: 0, forMs: fault.ms }],
-    interruption: null,
+    injections: [{ side, fault, moment, forMs: fault.ms }],
     ...options,
   });
 

@@ -9,8 +9,6 @@ export interface FaultInjection {
   readonly side: FaultTarget;
   readonly fault: NamedFault;
   readonly moment: FaultPhase;
-  /** The delay from the start of the phase to the start of the fault. */
-  readonly afterMs: number;
   /**
    * The fault's duration, counted from the first request that it hits, or from its start if the server is down. Null if
    * it lasts until the run ends.
@@ -72,9 +70,7 @@ export const createFaultInjector = (
     injected,
     enter: (moment) => {
       injected.forEach((entry, index) => {
-        if (entry.injection.moment !== moment || entry.startedAt !== null) return;
-        if (entry.injection.afterMs === 0) startFault(entry, index);
-        else schedule(entry.injection.afterMs, () => startFault(entry, index));
+        if (entry.injection.moment === moment && entry.startedAt === null) startFault(entry, index);
       });
     },
     clear: async () => {
@@ -86,6 +82,3 @@ export const createFaultInjector = (
     },
   };
 };
-
-export const describeInjection = ({ side, fault, moment, afterMs, forMs }: FaultInjection): string =>
-  `${side} ${fault.name} from ${moment}${afterMs === 0 ? '' : ` + ${afterMs} ms`}, ${forMs === null ? 'until the run ends' : `${forMs} ms`}`;

@@ -26,37 +26,19 @@ const buildActionInputs = (testCase: E2eCase, request: FaultRunRequest): ActionI
   'no-data-timeout': '10s',
 });
 
-const toRunOutcome = (run: ActionRun, post: ActionRun | null): FaultRunOutcome => {
-  const isMain = run.outputs['status'] !== undefined || post?.outputs['status'] === undefined;
-  const { outputs } = isMain ? run : post;
-  return {
-    status: outputs['status'] ?? '',
-    reasonCode: outputs['reason-code'] ?? '',
-    reason: outputs['reason'] ?? '',
-    finalWeight: outputs['final-weight'] ?? '',
-    log: post === null ? run.log : `${run.log}\n--- post\n${post.log}`,
-    startedAt: run.startedAt,
-    endedAt: (post ?? run).endedAt,
-  };
-};
+const toRunOutcome = ({ outputs, log, startedAt, endedAt }: ActionRun): FaultRunOutcome => ({
+  status: outputs['status'] ?? '',
+  reasonCode: outputs['reason-code'] ?? '',
+  reason: outputs['reason'] ?? '',
+  finalWeight: outputs['final-weight'] ?? '',
+  log,
+  startedAt,
+  endedAt,
+});
 
 const startStackRun = (context: SuiteContext, inputs: ActionInputs, gitHubIsDead: boolean): FaultRunHandle => {
-  const github = gitHubIsDead ? UNREACHABLE_URL : context.github.url;
-  const action = startAction(inputs, github);
-  const state = { isCancelled: false };
-  const finish = async (): Promise<FaultRunOutcome> => {
-    const run = await action.done;
-    if (!state.isCancelled) return toRunOutcome(run, null);
-    return toRunOutcome(run, await startAction(inputs, github, run.state).done);
-  };
-  return {
-    done: finish(),
-    cancel: () => {
-      state.isCancelled = true;
-      void action.cancel();
-    },
-    kill: () => action.kill('SIGKILL'),
-  };
+  const action = startAction(inputs, gitHubIsDead ? UNREACHABLE_URL : context.github.url);
+  return { done: action.done.then(toRunOutcome), kill: () => action.kill('SIGKILL') };
 };
 
 /** Collects the failed cleanup assertions as text, so that the caller can report them in a single assertion. */

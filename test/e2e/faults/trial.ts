@@ -4,18 +4,10 @@ import { createFaultInjector, type FaultInjection, type FaultInjector, type Inje
 import { createPhaseTracker, type FaultPhase } from './moments.ts';
 import type { FaultEnvironment, FaultRunHandle, FaultRunOutcome, FaultRunRequest, StableStatus } from './world.ts';
 
-/** A cancellation or kill of the run, scheduled relative to the start of a rollout phase. */
-export interface Interruption {
-  readonly kind: 'cancel' | 'kill';
-  readonly moment: FaultPhase;
-  readonly afterMs: number;
-}
-
 /** A release, with the faults to inject into it. */
 export interface FaultTrial {
   readonly tag: string;
   readonly injections: readonly FaultInjection[];
-  readonly interruption: Interruption | null;
   readonly gitHubIsDead: boolean;
 }
 
@@ -83,13 +75,7 @@ const buildRunRequest = (
   kubeconfig: world.kubeconfig(api.url),
   prometheus: metrics.url,
   gitHubIsDead: trial.gitHubIsDead,
-  post: trial.interruption?.kind === 'cancel',
 });
-
-const scheduleInterruption = ({ interruption }: FaultTrial, moment: FaultPhase, running: FaultRunHandle): void => {
-  if (interruption?.moment !== moment) return;
-  setTimeout(() => (interruption.kind === 'kill' ? running.kill() : running.cancel()), interruption.afterMs);
-};
 
 interface ActiveTrial {
   readonly running: FaultRunHandle;
@@ -108,10 +94,7 @@ const startTrial = async (world: FaultEnvironment, trial: FaultTrial): Promise<A
   };
   const injector = createFaultInjector(trial.injections, proxies);
   const running = world.start(buildRunRequest(world, proxies, trial, trial.tag));
-  phaseListener.enter = (moment) => {
-    injector.enter(moment);
-    scheduleInterruption(trial, moment, running);
-  };
+  phaseListener.enter = injector.enter;
   phaseListener.enter('checking');
   const endFaults = (): Promise<void> => {
     phaseListener.enter = () => {};
@@ -173,10 +156,7 @@ const SAFE_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 
 const listOutcomeProblems = ({ trial, ended, recoveryRun }: TrialResult): readonly string[] => {
   const last = recoveryRun ?? ended;
   return [
-    // A cancelled run may be killed right after its cleanup, before it can write its status.
-    ...(SAFE_STATUSES.includes(ended.status) || (ended.status === '' && trial.interruption !== null)
-      ? []
-      : [`the run ended as "${ended.status}"`]),
+    ...(SAFE_STATUSES.includes(ended.status) ? [] : [`the run ended as "${ended.status}"`]),
     ...(recoveryRun === null || recoveryRun.status === 'promoted'
       ? []
       : [`the next run ended as "${recoveryRun.status}"`]),

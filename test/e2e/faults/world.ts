@@ -1,6 +1,6 @@
 import type { FaultProxyOptions } from '../harness/fault-proxy.ts';
 
-/** The outcome of a run of the action, including its post step. */
+/** The outcome of a run of the action. */
 export interface FaultRunOutcome {
   /** Empty if the run was killed before it wrote its status. */
   readonly status: string;
@@ -13,11 +13,7 @@ export interface FaultRunOutcome {
 }
 
 export interface FaultRunHandle {
-  /** Resolves with the outcome of the main and post steps. A killed run has only a main step. */
   readonly done: Promise<FaultRunOutcome>;
-  /** Cancels the run as the GitHub runner does: SIGINT, then SIGTERM and SIGKILL, then the post step. */
-  cancel(): void;
-  /** Simulates a lost runner, so the post step does not run. */
   kill(): void;
 }
 
@@ -27,8 +23,6 @@ export interface FaultRunRequest {
   /** The Prometheus URL. */
   readonly prometheus: string;
   readonly gitHubIsDead: boolean;
-  /** Whether the post step may run. Skipping it halves the time of a run that does not need it. */
-  readonly post: boolean;
 }
 
 export interface StableStatus {
@@ -36,7 +30,7 @@ export interface StableStatus {
   readonly ready: boolean;
 }
 
-/** The example app under user traffic, on a real or sandbox cluster, with functions to observe it from outside. */
+/** The example app under user traffic, with functions to observe it from outside. */
 export interface FaultEnvironment {
   /** The upstream settings of the fault proxy in front of the API server. */
   readonly api: Omit<FaultProxyOptions, 'onRequest'>;

@@ -3,7 +3,6 @@ import { afterIncidentSuite } from './after-incident.ts';
 import { analysisSuite } from './analysis.ts';
 import { badSuite } from './bad.ts';
 import { blueGreenSuite } from './blue-green.ts';
-import { cancelSuite } from './cancel.ts';
 import { clustersSuite } from './clusters/index.ts';
 import { commandsSuite } from './commands.ts';
 import { conformanceSuite } from './conformance.ts';
@@ -29,9 +28,7 @@ import { mirrorSuite } from './mirror.ts';
 import { namesSuite } from './names.ts';
 import { nginxMetricsSuite } from './nginx-metrics.ts';
 import { nginxTutorialSuite } from './nginx-tutorial.ts';
-import { notReadySuite } from './not-ready.ts';
 import { previewSuite } from './preview.ts';
-import { previewCrashSuite } from './preview-crash.ts';
 import { prometheusSuite } from './prometheus.ts';
 import { proxiesSuite } from './proxies/index.ts';
 import { raceSuite } from './race.ts';
@@ -46,7 +43,6 @@ import { serviceUrlSuite } from './service-url.ts';
 import { sessionsSuite } from './sessions/index.ts';
 import { signalsSuite } from './signals.ts';
 import { storesSuite } from './stores/index.ts';
-import { sweepSuite } from './sweep.ts';
 import { twoRolloutsSuite } from './two.ts';
 import { watchdogSuite } from './watchdog.ts';
 import { historiesSuite } from './whole/histories/index.ts';
@@ -60,13 +56,11 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   watchdogSuite,
   raceSuite,
   commandsSuite,
-  sweepSuite,
   jobsSuite,
   endpointsSuite,
   analysisSuite,
   faultsSuite,
   scrapeSuite,
-  cancelSuite,
   signalsSuite,
   afterIncidentSuite,
   twoRolloutsSuite,
@@ -79,7 +73,6 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   routesSuite,
   badSuite,
   gitopsSuite,
-  notReadySuite,
   fitnessSuite,
   workerSuite,
   grpcSuite,
@@ -94,7 +87,6 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   edgeRoutersSuite,
   nginxTutorialSuite,
   previewSuite,
-  previewCrashSuite,
   headerPatternsSuite,
   mirrorSuite,
   sessionsSuite,

@@ -1,7 +1,6 @@
-import type { KubeObject, LabelSelector } from './objects.ts';
+import type { KubeObject } from './objects.ts';
 import type { ApiResource } from './resources.ts';
 import { findResourceByPlural } from './resources.ts';
-import { matchesSelector } from './selectors.ts';
 import type { ObjectStore } from './store.ts';
 import { listStoredObjects } from './store.ts';
 
@@ -92,16 +91,6 @@ export const isControllerOwner = (owner: KubeObject, object: KubeObject): boolea
 export const listOwnedObjects = (context: ClusterContext, resource: ApiResource, owner: KubeObject): KubeObject[] =>
   listStoredObjects(context.store, resource, owner.metadata.namespace ?? '').filter((object) =>
     isControllerOwner(owner, object),
-  );
-
-export const listSelectedObjects = (
-  context: ClusterContext,
-  resource: ApiResource,
-  namespace: string,
-  selector: LabelSelector,
-): KubeObject[] =>
-  listStoredObjects(context.store, resource, namespace).filter(({ metadata }) =>
-    matchesSelector(selector, metadata.labels),
   );
 
 export const formatCurrentTimestamp = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z');
