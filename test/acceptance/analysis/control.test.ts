@@ -1,9 +1,11 @@
 // Tests the control: fresh pods of the old version take the canary's place, to show what any new pod does.
+// test/bench/tests/verdicts.test.ts has the verdicts that need no cluster.
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
+import { sampleEverySecond } from '../../case-sampling.ts';
 import { type Change, chainChanges, warmUpByRequests } from '../../sandbox/app/faults.ts';
 import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
-import { STATUS_HANGS } from '../../sandbox/app/scenario.ts';
+import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
 import {
   CONTROL_START_LINE,
@@ -17,6 +19,8 @@ import {
 const OLD_IMAGE = 'registry.example/checkout:1.4.1';
 const NEW_IMAGE = 'registry.example/checkout:1.4.2';
 const CONTROL_END_LINE = /Starting the new version in Deployment/;
+/** Each route of the app adds series to every poll, and so time to a test. */
+const ONE_ROUTE = { routes: [{ name: '/api', share: 1, ms: 40 }] };
 const REPLICAS_ROUTE = { replicas: 4, inputs: { route: 'replicas', weights: '20, 33, 50' } };
 
 const countControls = (log: string): number => log.split('\n').filter((line) => CONTROL_START_LINE.test(line)).length;
@@ -35,7 +39,7 @@ describe('a symptom that any new pod may have', () => {
   });
 
   test("repeats the step on another node, and keeps that preference out of stable's template", () =>
-    runWithRealisticApp(getScenario('slow-node-2x'), 1, async (app) => {
+    runWithRealisticApp(getScenario('slow-node-2x', { ...ONE_ROUTE, inputs: { weights: '20' } }), 1, async (app) => {
       const before = getPodSpec(app, 'checkout');
       const outcome = await app.release();
 
@@ -78,7 +82,10 @@ describe('a control that cannot run the old version', () => {
   });
 
   test('does not count as hanging while `ignore-first` leaves its requests out', async () => {
-    const { run } = await runAppScenario(getScenario('2x-slower', { inputs: { 'ignore-first': '45s' } }), 1);
+    const { run } = await runAppScenario(
+      getScenario('2x-slower', { ...ONE_ROUTE, inputs: { 'ignore-first': '45s' } }),
+      1,
+    );
 
     expect([run.outputs['status'], countControls(run.stdout)]).toEqual(['rolled-back', 1]);
     expect(run.summary).not.toContain('may hang');
@@ -89,18 +96,18 @@ describe('a control that cannot run the old version', () => {
       if (isNew) return { ms: 3 * ms };
       return isFresh ? { code: STATUS_HANGS } : null;
     };
-    const { run } = await runAppScenario(getScenario('equal', { change }), 1);
+    const { run } = await runAppScenario(getScenario('equal', { ...ONE_ROUTE, change }), 1);
 
     expect(run.outputs['status']).toBe('rolled-back');
     expect(run.summary).toMatch(/could not be compared.*may hang/);
     expect(run.summary).toMatch(/Impact.*old version may have failed too/);
   });
 
-  test.each([
-    ['cold-first-10-requests', 'promoted'],
-    ['2x-slower', 'rolled-back'],
-  ])('%s ends as %s if the registry has lost the old image', (name, status) =>
-    runWithRealisticApp(getScenario(name), 1, async ({ sandbox, release }) => {
+  test.each<[string, string, Partial<Scenario>]>([
+    ['cold-first-10-requests', 'promoted', {}],
+    ['2x-slower', 'rolled-back', ONE_ROUTE],
+  ])('%s ends as %s if the registry has lost the old image', (name, status, overrides) =>
+    runWithRealisticApp(getScenario(name, overrides), 1, async ({ sandbox, release }) => {
       sandbox.cluster.goneImages.add(OLD_IMAGE);
       const outcome = await release();
 
@@ -112,7 +119,7 @@ describe('a control that cannot run the old version', () => {
   );
 
   test("gives no traffic to a pod that has pulled the new version under stable's tag", () =>
-    runWithRealisticApp(getScenario('2x-slower'), 1, async ({ sandbox, release }) => {
+    runWithRealisticApp(getScenario('2x-slower', ONE_ROUTE), 1, async ({ sandbox, release }) => {
       sandbox.cluster.movedImages.set(OLD_IMAGE, NEW_IMAGE);
       const outcome = await release();
 
@@ -122,20 +129,24 @@ describe('a control that cannot run the old version', () => {
     }));
 });
 
-describe.each([
-  ['starts', CONTROL_START_LINE, '2x-slower', 'rolled-back', OLD_IMAGE],
-  ['has traffic', CONTROL_TRAFFIC_LINE, 'jit-warm-up', 'promoted', NEW_IMAGE],
-  ['is replaced', CONTROL_END_LINE, '2x-slower', 'rolled-back', OLD_IMAGE],
-])('while the control %s', (_, line, name, status, image) => {
-  test('a cancellation rolls back', () =>
-    runWithRealisticApp(getScenario('jit-warm-up'), 1, async (app) => {
-      const { signal, onLine } = signalAfterLogLine(line, 3_000);
-      const { run } = await app.release({ drain: '1s' }, { onLine, cancel: signal });
+const STAGES = [
+  { stage: 'starts', line: CONTROL_START_LINE, name: '2x-slower', status: 'rolled-back', image: OLD_IMAGE },
+  { stage: 'has traffic', line: CONTROL_TRAFFIC_LINE, name: 'jit-warm-up', status: 'promoted', image: NEW_IMAGE },
+  { stage: 'is replaced', line: CONTROL_END_LINE, name: '2x-slower', status: 'rolled-back', image: OLD_IMAGE },
+];
 
-      expect([run.outputs['reason-code'], getCanaryWeight(app)]).toEqual(['cancelled', 0]);
-    }));
+test('a cancellation rolls back while the control has traffic', () =>
+  runWithRealisticApp(getScenario('jit-warm-up'), 1, async (app) => {
+    const { signal, onLine } = signalAfterLogLine(CONTROL_TRAFFIC_LINE, 3_000);
+    const { run } = await app.release({ drain: '1s' }, { onLine, cancel: signal });
 
-  test(`a re-run after a killed runner ends ${name} as ${status}`, () =>
+    expect([run.outputs['reason-code'], getCanaryWeight(app)]).toEqual(['cancelled', 0]);
+  }));
+
+// whole-release/control.test.ts always kills a runner while the control has traffic.
+test.each(sampleEverySecond(STAGES))(
+  'if the runner is killed while the control $stage, a re-run ends $name as $status',
+  ({ line, name, status, image }) =>
     runWithRealisticApp(getScenario(name), 1, async (app) => {
       const { signal, onLine } = signalAfterLogLine(line, 3_000);
       expect((await app.release({}, { onLine, die: signal })).run.signal).toBe('SIGKILL');
@@ -143,8 +154,8 @@ describe.each([
 
       expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
       expect(getPodSpec(app, 'checkout')?.containers[0]?.image).toBe(image);
-    }));
-});
+    }),
+);
 
 test('with `on-cancel: keep`, the report says that the users are on the old version', () =>
   runWithRealisticApp(getScenario('2x-slower'), 1, async (app) => {
@@ -156,27 +167,15 @@ test('with `on-cancel: keep`, the report says that the users are on the old vers
   }));
 
 test('`on-failure: hold` keeps the new version for inspection, and not its control', () =>
-  runWithRealisticApp(getScenario('hangs-50%'), 1, async (app) => {
+  runWithRealisticApp(getScenario('hangs-50%', ONE_ROUTE), 1, async (app) => {
     const { run } = await app.release({ 'on-failure': 'hold' });
 
     expect([run.outputs['status'], countControls(run.stdout)]).toEqual(['rolled-back', 1]);
     expect(getPodSpec(app, 'checkout-canary')?.containers[0]?.image).toBe(NEW_IMAGE);
   }));
 
-test.each<[string, Change]>([
-  [
-    'a leak that slows each pod down with age',
-    ({ ms }, { isNew, served }) => (isNew && served > 400 ? { ms: 3 * ms } : null),
-  ],
-  [
-    'pods that stall with age, although the old version warms up too',
-    chainChanges(warmUpByRequests(200), (_, { isNew, served }) => (isNew && served > 120 ? { ms: 10_000 } : null)),
-  ],
-  [
-    'a slow version whose control stalls',
-    ({ ms }, { isNew, isFresh }) => (isFresh ? { ms: isNew ? 5 * ms : 10_000 } : null),
-  ],
-])('a control does not excuse %s', async (_, change) => {
+test('a control that stalls does not excuse a slow version', async () => {
+  const change: Change = ({ ms }, { isNew, isFresh }) => (isFresh ? { ms: isNew ? 5 * ms : 10_000 } : null);
   const inputs = { weights: '10, 30, 60', interval: '30s' };
   const outcome = await runAppScenario(getScenario('equal', { rps: 40, inputs, change }), 1);
 

@@ -1,10 +1,11 @@
 // Tests the analysis of the canary with all traffic, before the point of no return.
+// test/bench/tests/verdicts.test.ts has the verdicts that need no cluster.
 import { expect, test } from 'vitest';
 import { runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
 import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
 
-test.each(['fails-at-full-load', 'hangs-at-full-load'])('rolls back %s, and leaves stable as it was', (name) =>
-  runWithRealisticApp(getScenario(name), 2, async ({ sandbox, release }) => {
+test('rolls back a hang at full load, leaves stable as it was, and reports no harm that no counter shows', () =>
+  runWithRealisticApp(getScenario('hangs-at-full-load', { exporter: 'pods' }), 1, async ({ sandbox, release }) => {
     const readStableSpec = () => sandbox.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')?.['spec'];
     const before = structuredClone(readStableSpec());
     const outcome = await release();
@@ -15,20 +16,14 @@ test.each(['fails-at-full-load', 'hangs-at-full-load'])('rolls back %s, and leav
     });
     expect(outcome.run.summary.split('\n')[0]).toContain('at 100%');
     expect(outcome.run.summary).toContain('❌ | **100%**');
+    expect(outcome.run.summary).toMatch(/Impact.*unknown/);
     expect(readStableSpec()).toEqual(before);
-  }),
-);
-
-test('does not report a number of harmed requests for a hang at full load that no counter shows', async () => {
-  const { run } = await runAppScenario(getScenario('hangs-at-full-load', { exporter: 'pods' }), 1);
-
-  expect(run.outputs['status']).toBe('rolled-back');
-  expect(run.summary).toMatch(/Impact.*unknown/);
-});
+  }));
 
 test('promotes a good release if an incident begins with the full load', async () => {
   let hasBegun = false;
   const scenario = getScenario('equal', {
+    inputs: { weights: '50' },
     change: (_, { newShare, random }) => {
       hasBegun ||= newShare > 0.9;
       return hasBegun && random() < 0.2 ? { code: 503 } : null;
@@ -38,23 +33,6 @@ test('promotes a good release if an incident begins with the full load', async (
   expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({
     status: 'promoted',
     warnings: expect.arrayContaining([expect.stringContaining('`rollback`')]),
-  });
-});
-
-test('promotes a good release if most users leave at full load', async () => {
-  let haveUsersLeft = false;
-  const scenario = getScenario('equal', {
-    exporter: 'traefik',
-    rpsFactor: () => (haveUsersLeft ? 0.2 : 1),
-    change: (_, { newShare }) => {
-      haveUsersLeft ||= newShare > 0.9;
-      return null;
-    },
-  });
-
-  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({
-    status: 'promoted',
-    warnings: [expect.stringContaining('continued at weight 0')],
   });
 });
 

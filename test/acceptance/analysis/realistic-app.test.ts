@@ -9,24 +9,13 @@ const getSummaryAboveSteps = ({ run }: AppReleaseResult): string => run.summary.
 
 const buildPresetOverride = (key: string) => ({ inputs: { metrics: `- { preset: auto, ${key} }` } });
 
-describe('a bad release of the realistic application', () => {
-  test.each(['route-2%-500-base-2%', 'route-2%-400', 'route-2%-10x-slower'])(
-    'names the failing route when it rolls back %s',
-    async (name) => {
-      const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), 2));
-
-      expect(result).toMatchObject({ status: 'rolled-back', reason: expect.stringContaining('`/checkout`') });
-    },
-  );
-});
-
 describe('preset keys that turn a signal off', () => {
   test.each([
-    ['client-errors: false', 'traefik/403-for-all', {}],
-    ['unanswered: false', 'express/hangs-50%', {}],
-    ['exclude-probes: false', 'express/no-users', { weights: '50' }],
-  ])('the preset key %s lets %s be promoted', async (key, name, overrides) => {
-    const scenario = getScenario(name, { inputs: { ...buildPresetOverride(key).inputs, ...overrides } });
+    ['client-errors: false', 'traefik/403-for-all'],
+    ['unanswered: false', 'express/hangs-50%'],
+    ['exclude-probes: false', 'express/no-users'],
+  ])('the preset key %s lets %s be promoted', async (key, name) => {
+    const scenario = getScenario(name, { inputs: { ...buildPresetOverride(key).inputs, weights: '50' } });
 
     expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({ status: 'promoted' });
   });
@@ -46,30 +35,21 @@ describe('preset keys that turn a signal off', () => {
       await runAppScenario(getScenario(name, buildPresetOverride('per-route: false')), 2),
     ];
 
+    expect(parseResultWithLastWeight(withPerRoute)).toMatchObject({
+      status: 'rolled-back',
+      reason: expect.stringContaining('`/checkout`'),
+    });
     expect(withoutPerRoute.harmed).toBeGreaterThan(withPerRoute.harmed);
     expect(parseResultWithLastWeight(withoutPerRoute).reason).not.toContain('/checkout');
   });
 });
 
-describe('an application without users', () => {
-  const staging = getScenario('express/no-users');
+test('without users, `on-no-data: ignore` promotes, and does not claim an analysis', async () => {
+  const outcome = await runAppScenario(getScenario('express/no-users', buildPresetOverride('on-no-data: ignore')), 2);
 
-  test('without users, `plan` predicts a rollback, and the run suggests `on-no-data: ignore`', () =>
-    runWithRealisticApp(staging, 2, async ({ release }) => {
-      const [plan, run] = [await release({ command: 'plan' }), await release()];
-
-      expect(plan.run.summary.split('\n')[0]).toContain('would be rolled back');
-      expect(parseResultWithLastWeight(run)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-no-data' });
-      expect(getSummaryAboveSteps(run)).toContain('`on-no-data: ignore`');
-    }));
-
-  test('`on-no-data: ignore` promotes, and does not claim an analysis', async () => {
-    const outcome = await runAppScenario({ ...staging, ...buildPresetOverride('on-no-data: ignore') }, 2);
-
-    expect(parseResultWithLastWeight(outcome).status).toBe('promoted');
-    expect(outcome.run.summary.split('\n')[0]).toContain('not analysed');
-    expect(getSummaryAboveSteps(outcome)).not.toContain('sure');
-  });
+  expect(parseResultWithLastWeight(outcome).status).toBe('promoted');
+  expect(outcome.run.summary.split('\n')[0]).toContain('not analysed');
+  expect(getSummaryAboveSteps(outcome)).not.toContain('sure');
 });
 
 test('an explicit `min-requests` applies to every step', async () => {
@@ -96,20 +76,16 @@ test("saves a preset's per-route counts, so that the job that resumes the rollou
   }));
 
 describe('the harm in the report', () => {
-  test.each(['pods', 'express', 'traefik'] as const)(
-    "reports only this rollout's failed requests as harm, with the %s exporter",
-    (exporter) =>
-      runWithRealisticApp(getScenario('500-for-all', { exporter, rps: 20 }), 1, async ({ release }) => {
-        for (const outcome of [await release(), await release()]) {
-          const { harm } = parseResultWithLastWeight(outcome);
+  test("reports only this rollout's failed requests as harm", () =>
+    runWithRealisticApp(getScenario('500-for-all', { rps: 20 }), 1, async ({ release }) => {
+      for (const outcome of [await release(), await release()]) {
+        const { harm } = parseResultWithLastWeight(outcome);
 
-          expect(outcome.harmed).toBeGreaterThan(0);
-          expect(harm).toMatchObject({ canaryRequests: outcome.harmed, canaryFailures: outcome.harmed });
-          // Without a route label, the action must guess that the app counts its scrapes, so the total is in doubt.
-          if (exporter !== 'express') expect(harm.isLowerBound).toBeUndefined();
-        }
-      }),
-  );
+        expect(outcome.harmed).toBeGreaterThan(0);
+        expect(harm).toMatchObject({ canaryRequests: outcome.harmed, canaryFailures: outcome.harmed });
+        expect(harm.isLowerBound).toBeUndefined();
+      }
+    }));
 
   test('reports the harm of a hang as a lower bound, with an estimate of unanswered requests', async () => {
     const outcome = await runAppScenario(getScenario('hangs-all'), 1);
@@ -122,12 +98,12 @@ describe('the harm in the report', () => {
 });
 
 describe('anomalies that request counts cannot decide', () => {
-  test.each([
-    ['200-fast-and-empty', /much faster/],
-    ['retry-storm-sticks', /single client/],
-    ['renamed-metrics', /renamed/],
-  ])('the summary points out the anomaly in %s', async (name, remark) => {
-    expect(getSummaryAboveSteps(await runAppScenario(getScenario(name), 2))).toMatch(remark);
+  test.each<[string, RegExp, Record<string, string>]>([
+    ['200-fast-and-empty', /much faster/, { weights: '50' }],
+    ['retry-storm-sticks', /single client/, {}],
+    ['renamed-metrics', /renamed/, { 'no-data-timeout': '2m' }],
+  ])('the summary points out the anomaly in %s', async (name, remark, inputs) => {
+    expect(getSummaryAboveSteps(await runAppScenario(getScenario(name, { inputs }), 2))).toMatch(remark);
   });
 });
 

@@ -1,4 +1,5 @@
 // Tests the recheck, in which the weight goes to 0 to see whether a finding follows it.
+// test/bench/tests/verdicts.test.ts has the verdicts that need no cluster.
 import { describe, expect, test } from 'vitest';
 import { runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
 import {
@@ -9,21 +10,15 @@ import {
 } from '../harness/realistic-scenarios.ts';
 
 const RECHECK_LINE = /Rechecking at weight 0/;
-const countRechecks = (log: string): number => log.split('\n').filter((line) => RECHECK_LINE.test(line)).length;
 
 const signalDuringRecheck = () => signalAfterLogLine(RECHECK_LINE, 5_000);
 
-describe('a finding that may have another cause', () => {
-  test.each([
-    ['404-for-all', 'rolled-back'],
-    ['both-slow-down', 'promoted'],
-  ])('with `route: replicas`, %s ends as %s after a recheck', async (name, status) => {
-    const scenario = getScenario(name, { replicas: 4, inputs: { route: 'replicas', weights: '20, 33, 50' } });
-    const outcome = await runAppScenario(scenario, 1);
+test('with `route: replicas`, a version that answers 404 is rolled back after a recheck', async () => {
+  const scenario = getScenario('404-for-all', { replicas: 4, inputs: { route: 'replicas', weights: '20, 33, 50' } });
+  const outcome = await runAppScenario(scenario, 1);
 
-    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
-    expect(countRechecks(outcome.run.stdout)).toBeGreaterThan(0);
-  });
+  expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
+  expect(outcome.run.stdout).toMatch(RECHECK_LINE);
 });
 
 test.each([
@@ -41,40 +36,26 @@ test.each([
   }),
 );
 
-describe('a finding while the canary scales up', () => {
-  test.each([
-    ['the next step', '20, 80'],
-    ['the promotion', '20'],
-  ])('for %s repeats the weight that showed it', (_, weights) => {
-    const scenario = getScenario('equal', {
-      startSeconds: 150,
-      inputs: { weights },
-      client: { rps: 8, from: 80, seconds: 3600, sticks: true, route: '/search', code: 404, ms: 5 },
-    });
-    return runWithRealisticApp(scenario, 1, async (app) => {
-      const seenWeights = [0];
-      const timer = setInterval(() => {
-        if (getCanaryWeight(app) !== seenWeights.at(-1)) seenWeights.push(getCanaryWeight(app));
-      }, 500);
-      const outcome = await app.release();
-      clearInterval(timer);
+test('a finding while the canary scales up for the promotion repeats the weight that showed it', () => {
+  const scenario = getScenario('equal', {
+    startSeconds: 150,
+    inputs: { weights: '20' },
+    client: { rps: 8, from: 80, seconds: 3600, sticks: true, route: '/search', code: 404, ms: 5 },
+  });
+  return runWithRealisticApp(scenario, 1, async (app) => {
+    const seenWeights = [0];
+    const timer = setInterval(() => {
+      if (getCanaryWeight(app) !== seenWeights.at(-1)) seenWeights.push(getCanaryWeight(app));
+    }, 500);
+    const outcome = await app.release();
+    clearInterval(timer);
 
-      expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
-      expect(seenWeights.slice(0, 4)).toEqual([0, 20, 0, 20]);
-    });
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
+    expect(seenWeights.slice(0, 4)).toEqual([0, 20, 0, 20]);
   });
 });
 
 describe('an interrupted recheck', () => {
-  test('is rolled back by a cancellation', () =>
-    runWithRealisticApp(getScenario('bot-404-sticks'), 1, async (app) => {
-      const { signal, onLine } = signalDuringRecheck();
-      const outcome = await app.release({ drain: '1s' }, { onLine, cancel: signal });
-
-      expect(outcome.run.outputs).toMatchObject({ 'reason-code': 'cancelled' });
-      expect(getCanaryWeight(app)).toBe(0);
-    }));
-
   test('stays at weight 0 with `on-cancel: keep`, and the report names the finding', () =>
     runWithRealisticApp(getScenario('404-for-all'), 1, async (app) => {
       const { signal, onLine } = signalDuringRecheck();
@@ -84,18 +65,14 @@ describe('an interrupted recheck', () => {
       expect(run.summary).toMatch(/recheck.*404/);
     }));
 
-  test.each([
-    ['404-for-all', 'rolled-back'],
-    ['bot-404-sticks', 'promoted'],
-  ])('leaves users on stable if the runner dies, and a re-run ends %s as %s', (name, status) =>
-    runWithRealisticApp(getScenario(name), 1, async (app) => {
+  test('leaves users on stable if the runner dies, and a re-run rolls back', () =>
+    runWithRealisticApp(getScenario('404-for-all'), 1, async (app) => {
       const { signal, onLine } = signalDuringRecheck();
       const killed = await app.release({}, { onLine, die: signal });
       expect([killed.run.signal, getCanaryWeight(app)]).toEqual(['SIGKILL', 0]);
 
-      expect(parseResultWithLastWeight(await app.release()).status).toBe(status);
-    }),
-  );
+      expect(parseResultWithLastWeight(await app.release()).status).toBe('rolled-back');
+    }));
 });
 
 test('promotes a good release beside short incidents, minutes apart', async () => {

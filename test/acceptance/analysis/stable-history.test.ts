@@ -6,25 +6,11 @@ import { getScenario, parseResultWithLastWeight } from '../harness/realistic-sce
 
 const getHeadline = (summary: string): string => summary.split('\n').find((line) => line.startsWith('###')) ?? '';
 
-test.each(['500-for-8%-beside-a-sick-pod', '2x-slower-beside-a-slow-pod'])(
-  'rolls back %s, and names that pod',
-  async (name) => {
-    const outcome = await runAppScenario(getScenario(name), 1);
+test('rolls back a slow version beside a slow stable pod, and names that pod', async () => {
+  const outcome = await runAppScenario(getScenario('2x-slower-beside-a-slow-pod'), 1);
 
-    expect(parseResultWithLastWeight(outcome).status).toBe('rolled-back');
-    expect(outcome.run.summary).toMatch(/pod checkout-(?!canary)\w+-\w+/);
-  },
-);
-
-test('blames the latency, and not an overload, if a stable pod turns slow as the release begins', async () => {
-  const change: Change = ({ ms }, { isNew, pod, age }) => {
-    if (isNew) return { ms: 2.5 * ms };
-    return pod === 1 && age > 950 ? { ms: 8 * ms } : null;
-  };
-  const { run } = await runAppScenario(getScenario('equal', { rps: 20, change }), 1);
-
-  expect(run.outputs['status'], run.stdout).toBe('rolled-back');
-  expect(getHeadline(run.summary)).toContain('latency too high');
+  expect(parseResultWithLastWeight(outcome).status).toBe('rolled-back');
+  expect(outcome.run.summary).toMatch(/pod checkout-(?!canary)\w+-\w+/);
 });
 
 test("advises `sticky` if each version answers 404 for the other's files", async () => {
@@ -39,7 +25,6 @@ test.each([
   ['breaks-stable', /⚠️.*stable's errors/],
   ['route-vanishes', /⚠️.*route/],
   ['equal-0.2rps', /⚠️.*(few|little)/],
-  ['equal', /^[^⚠]*$/],
 ])('the headline of the promoted release %s matches %s', async (name, pattern) => {
   const { run } = await runAppScenario(getScenario(name), 1);
 

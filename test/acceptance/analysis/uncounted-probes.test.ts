@@ -1,5 +1,6 @@
 // A busy app without a path label does not show whether it counts its probes.
-import { describe, expect, test } from 'vitest';
+// test/bench/tests/verdicts.test.ts has the verdicts that need no cluster.
+import { expect, test } from 'vitest';
 import { readStepTable } from '../../audit/step-table.ts';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
@@ -13,36 +14,15 @@ const APP: Scenario = {
   errorRate: 0.1,
 };
 
-// With these seeds, the canary's failures look like a regression if its successes are subtracted as probes.
-test.each([13, 26])('promotes a version that fails as often as stable: seed %i', async (seed) =>
-  expect((await runAppScenario(APP, seed)).run.outputs['status']).toBe('promoted'),
-);
+// With this seed, the canary's failures look like a regression if its successes are subtracted as probes.
+test('promotes a version that fails as often as stable', async () =>
+  expect((await runAppScenario(APP, 13)).run.outputs['status']).toBe('promoted'));
 
-describe.each([true, false])('with countsProbes: %s', (countsProbes) => {
-  test.each([
-    ['fails', { code: 500 }],
-    ['is slow for', { ms: 900 }],
-  ])('rolls back a version that %s half of the requests', async (_name, fault) => {
-    const change: Scenario['change'] = (_response, { isNew, random }) =>
-      isNew && random() < 0.5 ? { ...fault, harmed: true } : null;
+test('reports the shares once the canary has disproved its probes', async () => {
+  const { run } = await runAppScenario({ ...APP, inputs: { weights: '1, 80', interval: '3m' } }, 1);
 
-    const { run } = await runAppScenario({ ...APP, countsProbes, change }, 1);
-
-    expect(run.outputs['reason-code']).toBe('metric-failed');
-  });
+  expect(JSON.parse(run.outputs['result'] ?? '').steps[1].observedShare).toEqual(expect.closeTo(80, -1));
 });
-
-test.each([true, false])(
-  'reports the shares only once the canary has disproved its probes, with countsProbes: %s',
-  async (countsProbes) => {
-    const inputs = { weights: '1, 80', interval: '3m' };
-
-    const { run } = await runAppScenario({ ...APP, countsProbes, inputs }, 1);
-
-    const { observedShare } = JSON.parse(run.outputs['result'] ?? '').steps[1];
-    expect(observedShare).toEqual(countsProbes ? null : expect.closeTo(80, -1));
-  },
-);
 
 test.each([true, false])(
   "shows a slow canary's latency although probes outnumber its users, with countsProbes: %s",

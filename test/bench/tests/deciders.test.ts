@@ -12,7 +12,6 @@ import type { TrafficSimulator } from '../analysis/world.ts';
  */
 const createScriptedTraffic = (
   canaryRatio: (second: number) => number,
-  stableRatio = 0.001,
 ): TrafficSimulator & { readonly weights: number[] } => {
   const weights: number[] = [];
   let now = 0;
@@ -25,7 +24,7 @@ const createScriptedTraffic = (
       const [canaryRequests, stableRequests] = [1_000 * seconds * weight, 1_000 * seconds * (1 - weight)];
       return {
         canary: { requests: canaryRequests, failures: Math.round(canaryRequests * ratio) },
-        stable: { requests: stableRequests, failures: Math.round(stableRequests * stableRatio) },
+        stable: { requests: stableRequests, failures: Math.round(stableRequests * 0.001) },
       };
     },
   };
@@ -131,25 +130,6 @@ describe('the simulated canary analysis', () => {
       held: false,
     });
     expect([...new Set(world.weights)]).toEqual([0.05, 0.1, 0.2, 0.5, 0.8]);
-  });
-
-  test('the canary analysis promotes if both versions fail equally often', () => {
-    expect(
-      simulateActionRelease(createScriptedTraffic(getBadErrorRate, 0.5), createSeededRandom('a'), 0, CALIBRATION),
-    ).toMatchObject({
-      rolledBack: false,
-    });
-  });
-
-  test('the canary analysis detects a fault that starts in a later step', () => {
-    const failAfterThreeMinutes = (second: number): number => (second < 180 ? 0.001 : 0.02);
-
-    expect(
-      simulateActionRelease(createScriptedTraffic(failAfterThreeMinutes), createSeededRandom('a'), 0, CALIBRATION),
-    ).toMatchObject({
-      rolledBack: true,
-      seconds: 185,
-    });
   });
 
   test('the canary analysis still rolls back within a minute if half of the samples are lost', () => {

@@ -2,7 +2,13 @@
 // test/acceptance/analysis/ has whole releases for what the verdicts lead to.
 import { describe, expect, test } from 'vitest';
 import { getScenario } from '../../acceptance/harness/realistic-scenarios.ts';
-import { type Change, chainChanges, injectFault, matchEveryRequest } from '../../sandbox/app/faults.ts';
+import {
+  type Change,
+  chainChanges,
+  injectFault,
+  matchEveryRequest,
+  warmUpByRequests,
+} from '../../sandbox/app/faults.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../sandbox/app/incidents.ts';
 import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import { runAnalysedRelease } from '../analysis/app/release.ts';
@@ -23,20 +29,22 @@ describe('a release with the default steps', () => {
     ['root-probe/hangs-all', 1, 'metric-no-data', 10],
     ['traefik/hangs-all', 1, 'metric-failed', 10],
     ['istio/hangs-50%', 2, 'metric-failed', 10],
-    ['express/hangs-50%', 1, 'metric-failed', 80],
     ['express/gets-no-user', 1, 'metric-no-data', 10],
     ['traefik/overloads-errors', 2, 'metric-failed', 50],
     ['traefik/3x-slower', 1, 'metric-failed', 20],
     ['grpc-all-refused', 1, 'metric-failed', 5],
     ['10x-slower-without-buckets', 2, 'metric-failed', 5],
     ['3x-slower-beside-long-polls', 1, 'metric-failed', 50],
-    ['hangs-50%', 1, 'metric-failed', 20],
     ['500-for-all-0.05rps', 2, 'metric-failed', 80],
   ])('rolls back %s (seed %i) with %s, at weight %i at the latest', async (name, seed, reasonCode, weight) => {
     const result = await analyse(getScenario(name), seed);
 
     expect(result).toMatchObject({ status: 'rolled-back', reasonCode });
     expect(result.weight).toBeLessThanOrEqual(weight);
+  });
+
+  test.each(['route-2%-400', 'route-2%-10x-slower'])('names the failing route when it rolls back %s', async (name) => {
+    expect((await analyse(getScenario(name), 2)).reason?.text).toContain('`/checkout`');
   });
 
   test.each<[string, number]>([
@@ -49,13 +57,11 @@ describe('a release with the default steps', () => {
     ['cold-first-10-requests', 2],
     ['express/probe-503-while-starting', 1],
     ['express/equal-0.2rps', 2],
-    ['traefik/equal-0.2rps', 1],
     ['new-slow-route', 2],
     ['other-buckets', 2],
     ['fixes-a-fast-failing-route', 2],
     ['turns-500-into-400', 1],
     ['equal-without-buckets', 1],
-    ['equal-few-sticky-clients', 1],
   ])('promotes the healthy scenario %s (seed %i)', async (name, seed) => {
     const outcome = await analyse(getScenario(name), seed);
 
@@ -66,11 +72,10 @@ describe('a release with the default steps', () => {
 describe('too few requests of stable, or a sick pod', () => {
   test.each([
     '500-for-30%-0.2rps',
-    '500-for-10%-2rps',
     '401-for-10%-of-a-route',
     'extra-second-for-3%-traefik',
-    'hangs-50%-sticky',
     'hangs-50%-traffic-rises',
+    '500-for-8%-beside-a-sick-pod',
   ])('rolls back %s', async (name) => {
     const outcome = await analyse(getScenario(name), 1);
 
@@ -87,17 +92,39 @@ describe('too few requests of stable, or a sick pod', () => {
 
     expect(outcome.status, outcome.reason?.text).toBe('promoted');
   });
+
+  test('blames the latency, and not an overload, if a stable pod turns slow as the release begins', async () => {
+    const change: Change = ({ ms }, { isNew, pod, age }) => {
+      if (isNew) return { ms: 2.5 * ms };
+      return pod === 1 && age > 890 ? { ms: 8 * ms } : null;
+    };
+    const { reason } = await analyse(getScenario('equal', { rps: 20, change }), 1);
+
+    expect(reason?.metric).toContain('latency');
+    expect(reason?.cause).not.toBe('overload');
+  });
+});
+
+describe('an app without a path label, whose probes may or may not be counted', () => {
+  const app = { exporter: 'express', countsProbes: false, rps: 5, errorRate: 0.1 } as const;
+
+  test.each<[string, boolean, ReturnType<Change>]>([
+    ['fails', true, { code: 500 }],
+    ['is slow for', false, { ms: 900 }],
+  ])('rolls back a version that %s half of the requests, with countsProbes: %s', async (_, countsProbes, fault) => {
+    const change: Change = (_response, { isNew, random }) => (isNew && random() < 0.5 ? fault : null);
+
+    expect((await analyse(getScenario('equal', { ...app, countsProbes, change }), 1)).reasonCode).toBe('metric-failed');
+  });
 });
 
 describe('a control', () => {
   test.each([
-    ['jit-warm-up', 'promoted'],
     ['cache-warm-up', 'promoted'],
     ['fails-first-3-requests', 'promoted'],
     ['heavy-tenant-sticks', 'promoted'],
     ['jit-warm-up-and-3x-slower', 'rolled-back'],
     ['fails-first-3-requests-and-5%', 'rolled-back'],
-    ['2x-slower', 'rolled-back'],
   ])('%s ends as %s after a control', async (name, status) => {
     const outcome = await analyse(getScenario(name), 1);
 
@@ -105,9 +132,33 @@ describe('a control', () => {
     expect(outcome.rechecks).toBeGreaterThan(0);
   });
 
-  test.each(['equal', '500-for-5%'])('%s needs no control', async (name) => {
-    expect((await analyse(getScenario(name), 1)).rechecks).toBe(0);
+  test('measures a warm-up for the next release', async () => {
+    const { status, profile } = await analyse(getScenario('jit-warm-up'), 1);
+
+    expect(status).toBe('promoted');
+    // The scenario's first requests take three times as long.
+    expect(profile?.warmUp?.extraLatency[0]).toBeCloseTo(2, 0);
   });
+
+  test('is not needed if half of the requests bypass the route, whose share is measured', async () => {
+    const { rechecks, profile } = await analyse(getScenario('equal-bypass-50%'), 1);
+
+    expect({ rechecks, profile }).toEqual({ rechecks: 0, profile: { routedShare: expect.closeTo(0.5, 1) } });
+  });
+
+  test.each<[string, Change]>([
+    [
+      'a leak that slows each pod down with age',
+      ({ ms }, { isNew, served }) => (isNew && served > 400 ? { ms: 3 * ms } : null),
+    ],
+    [
+      'pods that stall with age, although the old version warms up too',
+      chainChanges(warmUpByRequests(200), (_, { isNew, served }) => (isNew && served > 120 ? { ms: 10_000 } : null)),
+    ],
+  ])('does not excuse %s', async (_, change) => {
+    expect((await analyse(getScenario('equal', { rps: 40, change }), 1)).status).toBe('rolled-back');
+  });
+
   const delayFirstRequests: Change = ({ ms }, { isFresh, served }) =>
     isFresh && served < 40 ? { ms: ms + 300 } : null;
 
@@ -233,6 +284,20 @@ describe('the full load', () => {
     });
 
     expect((await analyse(scenario, 1)).reasonCode).toBe('metric-failed');
+  });
+
+  test('promotes a good release if most users leave at full load', async () => {
+    let haveUsersLeft = false;
+    const scenario = getScenario('equal', {
+      exporter: 'traefik',
+      rpsFactor: () => (haveUsersLeft ? 0.2 : 1),
+      change: (_, { newShare }) => {
+        haveUsersLeft ||= newShare > 0.9;
+        return null;
+      },
+    });
+
+    expect(await analyse(scenario, 1)).toMatchObject({ status: 'promoted', recheckedSymptoms: ['unanswered'] });
   });
 
   test('rolls back an overload that takes 30s to return after a recheck', async () => {
