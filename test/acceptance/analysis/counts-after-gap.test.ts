@@ -1,5 +1,6 @@
 // Compares the reported impact with the requests that the canary really served, after a period without a job.
 import { describe, expect, test } from 'vitest';
+import { sampleCombinations } from '../../case-sampling.ts';
 import { createRandomStream } from '../../sandbox/random.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { buildCommandInputs, LONG_TIMEOUT, NEXT_IMAGE, waitMs } from '../harness/lifecycle.ts';
@@ -69,11 +70,14 @@ const HISTORIES: Readonly<Record<string, History>> = {
 
 describe(`the impact counts each request once (SEED=${SEED})`, () => {
   const random = createRandomStream(SEED);
+  const sampledCases = sampleCombinations(Object.keys(HISTORIES), [false, true], (name, isDirect) => name + isDirect);
   for (const [name, play] of Object.entries(HISTORIES)) {
     for (const isDirect of [false, true]) {
       const scrapeIntervalMs = random() < 0.5 ? 5_000 : 15_000;
       const metrics = random() < 0.5 ? ERRORS_METRIC : '- preset: auto';
       const times = { killMs: Math.round(40_000 * random() ** 2), gapMs: Math.round(200_000 * random() ** 2) };
+      // Every case draws its numbers, so that it is the same with and without FULL=1.
+      if (!sampledCases.includes(name + isDirect)) continue;
       const setup = JSON.stringify({ isDirect, scrapeIntervalMs, isPreset: metrics !== ERRORS_METRIC, ...times });
       const options = { prometheus: { scrapeIntervalMs }, app: isDirect ? DIRECTLY_SCRAPED_APP : {} };
       test(

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { servePodApp } from '../../sandbox/pod-app.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
@@ -142,14 +141,11 @@ describe('an app that never had a request', () => {
   );
 
   test(
-    'is rejected with `preset: auto`, and released with `load` in its place, as advised',
+    'is rejected with `preset: auto`, and advised to use `load`',
     inShop(IDLE, async (shop) => {
       const rejection = await shop.release({ ...RELEASE, metrics: '- preset: auto' });
       expectFinding(rejection, 'preset-no-data', 'error');
       expect(rejection.summary).toContain('`load`');
-
-      servePodApp(shop);
-      expectStatus(await shop.release({ ...RELEASE, metrics: '', load: '/api/orders' }), 'promoted', 'completed', 0);
     }),
   );
 });

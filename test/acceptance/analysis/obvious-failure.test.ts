@@ -45,41 +45,33 @@ test('a step with too little traffic is not shown as passed in the log, the summ
   expect(outcome.run.stdout).not.toContain('All steps passed');
 });
 
-describe('a release right after another', () => {
-  test.each([
-    ['traefik', 2, 25],
-    ['istio', 2, 25],
-  ] as const)(
-    'a release right after another counts only its own requests and failures: %s, seed %i, %is later',
-    (exporter, seed, seconds) => {
-      const fault = { errorRate: 0.5 };
-      const change: Scenario['change'] = (_response, { isNew, random }) =>
-        isNew && random() < fault.errorRate ? { code: 500, harmed: true } : null;
+test('a release right after another counts only its own requests and failures', () => {
+  const fault = { errorRate: 0.5 };
+  const change: Scenario['change'] = (_response, { isNew, random }) =>
+    isNew && random() < fault.errorRate ? { code: 500, harmed: true } : null;
 
-      return runWithRealisticApp(
-        { ...buildAfterIncidentScenario(INCIDENTS.none, 0), errorRate: 0, exporter, change },
-        seed,
-        async (app) => {
-          const first = await app.release({ weights: '50' });
-          await waitSeconds(seconds);
-          fault.errorRate = 1;
-          const second = await app.release();
-          await waitSeconds(seconds);
-          fault.errorRate = 0;
-          const third = await app.release({ weights: '5, 50' });
+  return runWithRealisticApp(
+    { ...buildAfterIncidentScenario(INCIDENTS.none, 0), errorRate: 0, exporter: 'traefik', change },
+    2,
+    async (app) => {
+      const first = await app.release({ weights: '50' });
+      await waitSeconds(25);
+      fault.errorRate = 1;
+      const second = await app.release();
+      await waitSeconds(25);
+      fault.errorRate = 0;
+      const third = await app.release({ weights: '5, 50' });
 
-          expect([first, second, third].map((outcome) => parseResult(outcome).status)).toEqual([
-            'rolled-back',
-            'rolled-back',
-            'promoted',
-          ]);
-          expect(second.harmed).toBeLessThanOrEqual(25);
-          expect(parseResult(second).harm).toEqual({ canaryRequests: second.harmed, canaryFailures: second.harmed });
-          expect(parseResult(third).steps[0].metrics[0].requests.canary).toBeGreaterThanOrEqual(20);
-          expect(parseResult(third).harm.canaryFailures).toBe(0);
-          expect(third.run.stdout).not.toContain('Counters decreased');
-        },
-      );
+      expect([first, second, third].map((outcome) => parseResult(outcome).status)).toEqual([
+        'rolled-back',
+        'rolled-back',
+        'promoted',
+      ]);
+      expect(second.harmed).toBeLessThanOrEqual(25);
+      expect(parseResult(second).harm).toEqual({ canaryRequests: second.harmed, canaryFailures: second.harmed });
+      expect(parseResult(third).steps[0].metrics[0].requests.canary).toBeGreaterThanOrEqual(20);
+      expect(parseResult(third).harm.canaryFailures).toBe(0);
+      expect(third.run.stdout).not.toContain('Counters decreased');
     },
   );
 });

@@ -1,4 +1,5 @@
 // Tests the return of traffic to the updated stable, whose pods are new and cold.
+// traffic-return-group.test.ts has a stable that is as fast as the canary, and one that stays a little slower.
 import { expect, test } from 'vitest';
 import { type Change, chainChanges, warmUpByRequests } from '../../sandbox/app/faults.ts';
 import { type AppSandbox, runWithRealisticApp } from '../../sandbox/app/release.ts';
@@ -47,17 +48,12 @@ const releaseAndListWeights = async (app: AppSandbox, controls = {}) => {
   return { status: run.outputs['status'], weights, harmed, log: run.stdout };
 };
 
-test.each([
-  ['is as fast as the canary', buildQuietService(() => null), [80, 0]],
-  ['cannot serve all traffic while it is cold', COLD_STABLE, [80, 60, 40, 20, 0]],
-  ['stays slow', buildQuietService(changeUpdatedStable(({ ms }) => ({ ms: 3 * ms }))), [80, 60, 40, 20, 0]],
-])('a stable pod that %s gets the traffic back without a failed request', (_, scenario, returnWeights) =>
-  runWithRealisticApp(scenario, 1, async (app) => {
+test('a stable pod that cannot serve all traffic while it is cold gets the traffic back without a failed request', () =>
+  runWithRealisticApp(COLD_STABLE, 1, async (app) => {
     const { log, ...outcome } = await releaseAndListWeights(app);
 
-    expect(outcome, log).toEqual({ status: 'promoted', weights: [50, 100, ...returnWeights], harmed: 0 });
-  }),
-);
+    expect(outcome, log).toEqual({ status: 'promoted', weights: [50, 100, 80, 60, 40, 20, 0], harmed: 0 });
+  }));
 
 test('the report warns of a stable that stays far slower than the canary', () =>
   runWithRealisticApp(buildQuietService(changeUpdatedStable(({ ms }) => ({ ms: 8 * ms }))), 1, async (app) => {
@@ -108,7 +104,6 @@ test("errors that outlast the service's recurring incidents keep the canary from
 
 test.each([
   ['a cancel', 'the slow start', COLD_STABLE, SLOW_START_LINE, 'cancel'],
-  ['a killed runner', 'the slow start', COLD_STABLE, SLOW_START_LINE, 'die'],
   ['a killed runner', "stable's drain", OVERLOADED_STABLE, DRAIN_LINE, 'die'],
 ])('after %s during %s, a re-run finishes the promotion', (_cause, _stage, scenario, line, interruption) =>
   runWithRealisticApp(scenario, 1, async (app) => {

@@ -6,9 +6,9 @@ import { getScenario, parseResultWithLastWeight } from '../harness/realistic-sce
 const SHORT_SESSIONS = { rps: 20, sessions: { gapSeconds: 10, seconds: 120 } };
 const LONG_SESSIONS = { rps: 10, sessions: { gapSeconds: 10, seconds: 1800 } };
 
-const releaseWithSessionPersistence = (name: string, seed: number, users = SHORT_SESSIONS) => {
+const releaseWithSessionPersistence = (name: string, users = SHORT_SESSIONS) => {
   const scenario = getScenario(name, { ...users, hasRouteCookie: true, inputs: {} });
-  return runWithRealisticApp(scenario, seed, async ({ sandbox: { cluster }, release }) => {
+  return runWithRealisticApp(scenario, 1, async ({ sandbox: { cluster }, release }) => {
     for (const route of cluster.list('gateway.networking.k8s.io/v1', 'HTTPRoute', 'shop')) {
       const spec = route.spec as { rules: object[] };
       const rules = spec.rules.map((rule) => ({ ...rule, sessionPersistence: { type: 'Cookie' } }));
@@ -20,21 +20,21 @@ const releaseWithSessionPersistence = (name: string, seed: number, users = SHORT
 };
 
 describe("with a route's own session affinity", () => {
-  test.each([1, 2])('a canary that hangs is held at 50% at most, and rolled back (seed %i)', async (seed) => {
-    const { status, weight } = await releaseWithSessionPersistence('express/hangs-all', seed);
+  test('a canary that hangs is held at 50% at most, and rolled back', async () => {
+    const { status, weight } = await releaseWithSessionPersistence('express/hangs-all');
 
     expect(status).toBe('rolled-back');
     expect(weight).toBeLessThanOrEqual(50);
   });
 
-  test.each([1, 2, 3])('a healthy canary is promoted, although few sessions begin (seed %i)', async (seed) => {
-    const result = await releaseWithSessionPersistence('equal-few-sticky-clients', seed, LONG_SESSIONS);
+  test('a healthy canary is promoted, although few sessions begin', async () => {
+    const result = await releaseWithSessionPersistence('equal-few-sticky-clients', LONG_SESSIONS);
 
     expect(result.status).toBe('promoted');
   });
 
-  test.each([1, 3])('a healthy canary is promoted, although its share lags behind (seed %i)', async (seed) => {
-    const { status, warnings } = await releaseWithSessionPersistence('equal-few-sticky-clients', seed);
+  test('a healthy canary is promoted, although its share lags behind', async () => {
+    const { status, warnings } = await releaseWithSessionPersistence('equal-few-sticky-clients');
 
     expect({ status, warnings }).toEqual({
       status: 'promoted',

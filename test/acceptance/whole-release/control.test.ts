@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { MAIL_KEY } from '../../sandbox/released-app.ts';
 import { CONTROL_TRAFFIC_LINE, signalAfterLogLine } from '../harness/realistic-scenarios.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
@@ -8,7 +9,7 @@ const SLOW_IMAGE = 'registry.example/checkout:1.5.0-slow400';
 const INPUTS = { metrics: '- preset: auto', weights: '20, 50', interval: '60s' };
 
 // The saved state has only digests of the new version's `env` values, and the canary Deployment has the old ones.
-test.each(['apply', 'helm'] as const)(
+test.each((['helm', 'apply'] as const).slice(0, chooseCaseCount(1, 2)))(
   'with `%s`, a job that takes over during a control starts the new version with its own `env`',
   (mode) =>
     inWholeReleaseShop(mode, async (shop) => {

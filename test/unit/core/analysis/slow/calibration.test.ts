@@ -3,6 +3,7 @@ import type { CountedSpec, LatencySpec, MetricSpec } from '../../../../../src/ba
 import type { Calibration } from '../../../../../src/base/model/plan.ts';
 import type { BucketSeries, Sample } from '../../../../../src/base/model/sample.ts';
 import { calibrateMetric, computeMetricWeights } from '../../../../../src/core/analysis/service/calibration.ts';
+import { sampleCombinations } from '../../../../case-sampling.ts';
 import {
   type GeneratedHistoryOptions,
   generateCounterHistory,
@@ -67,22 +68,18 @@ describe('calibration of the burst size (phi)', () => {
     }
   });
 
-  test.each([
-    [2, 3],
-    [3, 3],
-    [5, 3],
-    [2, 10],
-    [3, 10],
-    [5, 10],
-  ])('estimates phi close to the real burst size of %i, on %i pods', (clump, pods) => {
-    for (const calibrations of calibrateAtEachTrafficLevel({ pods, clump })) {
-      const phis = calibrations.map(({ dispersion }) => dispersion);
+  test.each(sampleCombinations([2, 3, 5], [3, 10], (clump, pods) => [clump, pods] as const))(
+    'estimates phi close to the real burst size of %i, on %i pods',
+    (clump, pods) => {
+      for (const calibrations of calibrateAtEachTrafficLevel({ pods, clump })) {
+        const phis = calibrations.map(({ dispersion }) => dispersion);
 
-      expect(computeMedian(phis)).toBeGreaterThan(0.93 * clump);
-      expect(computeMedian(phis)).toBeLessThan(1.1 * clump);
-      expect(Math.min(...phis)).toBeGreaterThan(0.75 * clump);
-    }
-  });
+        expect(computeMedian(phis)).toBeGreaterThan(0.93 * clump);
+        expect(computeMedian(phis)).toBeLessThan(1.1 * clump);
+        expect(Math.min(...phis)).toBeGreaterThan(0.75 * clump);
+      }
+    },
+  );
 
   test('estimates a phi of 1 despite an incident that hits all pods', () => {
     for (const calibrations of calibrateAtEachTrafficLevel({ pods: 10, incident: 8 }))
