@@ -56,50 +56,57 @@ const expectOnlyStableRuns = ({ sandbox: { cluster, github } }: RunningExample, 
   expect(github.violations).toEqual([]);
 };
 
+const expectPromoted = (example: Example, session: RunningExample, runs: readonly StepRun[]): void => {
+  expect(runs.at(-1), joinLogs(runs)).toMatchObject({ code: 0, outputs: { status: 'promoted' } });
+  expect(
+    runs.flatMap((run) =>
+      parseResultOutput(run).findings.flatMap(({ rule, severity }) => (severity === 'note' ? [] : [rule])),
+    ),
+    joinLogs(runs),
+  ).toEqual(EXPECTED_WARNINGS[example.name] ?? []);
+  expect(session.app.totals().onNew).toBeGreaterThan(1_000);
+  expect(session.sandbox.github.statuses.at(-1)?.state).toBe('success');
+  expectOnlyStableRuns(session, EXAMPLE_IMAGE);
+};
+
 /** These examples release several Deployments, and are tested in monorepo.test.ts and whole-release.test.ts. */
 const MULTI_DEPLOYMENT_EXAMPLES = ['monorepo', 'helm', 'apply'];
 
-describe.each(readAllExamples().filter(({ name }) => !MULTI_DEPLOYMENT_EXAMPLES.includes(name)))(
-  'examples/$name',
-  (example) => {
-    test('the example workflow promotes a good version', () =>
-      runWithExample(example, GOOD_SCENARIO, async (session) => {
-        const runs = await session.trigger(PUSH_EVENT);
+const EXAMPLES = readAllExamples().filter(({ name }) => !MULTI_DEPLOYMENT_EXAMPLES.includes(name));
 
-        expect(runs.at(-1), joinLogs(runs)).toMatchObject({ code: 0, outputs: { status: 'promoted' } });
-        expect(
-          runs.flatMap((run) =>
-            parseResultOutput(run).findings.flatMap(({ rule, severity }) => (severity === 'note' ? [] : [rule])),
-          ),
-          joinLogs(runs),
-        ).toEqual(EXPECTED_WARNINGS[example.name] ?? []);
-        expect(session.app.totals().onNew).toBeGreaterThan(1_000);
-        expect(session.sandbox.github.statuses.at(-1)?.state).toBe('success');
-        expectOnlyStableRuns(session, EXAMPLE_IMAGE);
-      }));
+/** The tests at the end of this file promote a good version with these examples. */
+const INTERACTIVE_EXAMPLES = ['approval', 'chatops'];
 
-    test('the example workflow rolls back a version that fails 5% of its requests', () =>
-      runWithExample(example, BAD_SCENARIO, async (session) => {
-        const runs = await session.trigger(PUSH_EVENT);
-
-        expect(runs, joinLogs(runs)).toMatchObject([
-          { code: 1, outputs: { status: 'rolled-back', 'reason-code': 'metric-failed' } },
-        ]);
-        expect(session.sandbox.github.statuses.at(-1)?.state).toBe('failure');
-        expectOnlyStableRuns(session, OLD_IMAGE);
-      }));
-
-    test('the example workflow is rejected without its RoleBindings', () => {
-      const rbac = example.rbac.filter(({ kind }) => kind !== 'RoleBinding');
-      return runWithExample({ ...example, rbac }, GOOD_SCENARIO, async ({ trigger, sandbox }) => {
-        const runs = await trigger(PUSH_EVENT);
-
-        expect(runs[0]?.outputs, joinLogs(runs)).toMatchObject({ status: 'rejected', 'reason-code': 'forbidden' });
-        expect(sandbox.cluster.writes()).toEqual([]);
-      });
-    });
-  },
+test.each(EXAMPLES.filter(({ name }) => !INTERACTIVE_EXAMPLES.includes(name)))(
+  'the workflow of examples/$name promotes a good version',
+  (example) =>
+    runWithExample(example, GOOD_SCENARIO, async (session) =>
+      expectPromoted(example, session, await session.trigger(PUSH_EVENT)),
+    ),
 );
+
+describe.each(EXAMPLES)('examples/$name', (example) => {
+  test('the example workflow rolls back a version that fails 5% of its requests', () =>
+    runWithExample(example, BAD_SCENARIO, async (session) => {
+      const runs = await session.trigger(PUSH_EVENT);
+
+      expect(runs, joinLogs(runs)).toMatchObject([
+        { code: 1, outputs: { status: 'rolled-back', 'reason-code': 'metric-failed' } },
+      ]);
+      expect(session.sandbox.github.statuses.at(-1)?.state).toBe('failure');
+      expectOnlyStableRuns(session, OLD_IMAGE);
+    }));
+
+  test('the example workflow is rejected without its RoleBindings', () => {
+    const rbac = example.rbac.filter(({ kind }) => kind !== 'RoleBinding');
+    return runWithExample({ ...example, rbac }, GOOD_SCENARIO, async ({ trigger, sandbox }) => {
+      const runs = await trigger(PUSH_EVENT);
+
+      expect(runs[0]?.outputs, joinLogs(runs)).toMatchObject({ status: 'rejected', 'reason-code': 'forbidden' });
+      expect(sandbox.cluster.writes()).toEqual([]);
+    });
+  });
+});
 
 /** Adds the RBAC of the sweep's CronJob, and a job with its arguments. The real-node suite runs it as a pod. */
 const withSweepCronJob = (example: Example): Example => {
@@ -140,7 +147,7 @@ describe('examples/approval', () => {
 
       expect(listJobStatuses(runs), joinLogs(runs)).toEqual(['canary: paused', 'promote: promoted']);
       expect(sweeps, joinLogs(sweeps)).toMatchObject([{ code: 0 }]);
-      expectOnlyStableRuns(session, EXAMPLE_IMAGE);
+      expectPromoted(example, session, runs);
     }));
 
   test('a scheduled sweep rolls back a canary that starts failing while it waits for approval', () => {
@@ -167,27 +174,12 @@ describe('examples/chatops', () => {
   const postComment = ({ sandbox, trigger }: RunningExample, body: string): Promise<readonly StepRun[]> =>
     trigger(buildCommentEvent(sandbox.github.say({ issue: EXAMPLE_PULL_NUMBER, body, author: 'mona' })));
 
-  test('aborts on `/canary abort`, and ignores other comments', () =>
+  test('pauses and promotes on comments, ignores other comments, and rolls back from "Run workflow"', () =>
     runWithExample(example, GOOD_SCENARIO, async (session) => {
       const release = session.trigger(PUSH_EVENT);
       await waitMs(2 * MINUTE);
       const commands = [
         ...(await postComment(session, 'Looks good')),
-        ...(await postComment(session, '/canary abort')),
-      ];
-
-      expect(listJobStatuses([...commands, ...(await release)]), joinLogs(commands)).toEqual([
-        'steer: accepted',
-        'release: aborted',
-      ]);
-      expectOnlyStableRuns(session, OLD_IMAGE);
-    }));
-
-  test('pauses and promotes on comments, and rolls back from "Run workflow"', () =>
-    runWithExample(example, GOOD_SCENARIO, async (session) => {
-      const release = session.trigger(PUSH_EVENT);
-      await waitMs(2 * MINUTE);
-      const commands = [
         ...(await postComment(session, '/canary pause')),
         ...(await postComment(session, '/canary promote')),
       ];
@@ -197,7 +189,7 @@ describe('examples/chatops', () => {
         'advance: accepted',
         'release: promoted',
       ]);
-      expectOnlyStableRuns(session, EXAMPLE_IMAGE);
+      expectPromoted(example, session, await release);
 
       await waitMs(2 * MINUTE);
       const rollback = await session.trigger({

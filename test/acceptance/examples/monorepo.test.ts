@@ -1,6 +1,6 @@
-// Runs examples/monorepo unmodified, on pushes to a real Git repository.
+// Runs examples/monorepo on pushes to a real Git repository. The first test runs it unmodified.
 import { execFileSync } from 'node:child_process';
-import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
@@ -17,6 +17,13 @@ const BAD_SCENARIO: Scenario = {
   name: 'bad',
   expect: 'rolled-back',
   change: (_, { isNew }) => (isNew ? { code: 500 } : null),
+};
+/** Shortens the releases of the tests that are about which services a push releases. */
+const ONE_STEP_CONFIG = {
+  '.github/canary.yml': readFileSync(join(example.path, '.github/canary.yml'), 'utf8').replaceAll(
+    /weights: .*/g,
+    'weights: 50',
+  ),
 };
 const COMBINED_STATUS_CONTEXT = 'canary-rollout/shop (all services in production)';
 
@@ -117,7 +124,7 @@ describe('examples/monorepo', () => {
 
   test('releases all services when the shared folder changes, and retries a rolled-back one on the next push', () => {
     const repository = createGitRepository();
-    const old = repository.commit(null, {});
+    const old = repository.commit(null, ONE_STEP_CONFIG);
     const shared = repository.commit(old, { 'shared/log.js': 'v2' });
     const unrelated = repository.commit(shared, { 'README.md': 'docs' });
     const body = async (session: RunningExample): Promise<void> => {
@@ -137,7 +144,7 @@ describe('examples/monorepo', () => {
 
   test('releases a change whose run was skipped, and reverts it after a force push', () => {
     const repository = createGitRepository();
-    const old = repository.commit(null, {});
+    const old = repository.commit(null, ONE_STEP_CONFIG);
     const skipped = repository.commit(old, { 'services/cart/app.js': 'v2' });
     const later = repository.commit(skipped, { 'README.md': 'docs' });
     const forced = repository.commit(old, { 'README.md': 'rewritten' });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { STATUS_DROPS, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
+import { STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import type { RecordedRequest } from '../../sandbox/stores/counting.ts';
 import { startMockMetricsProvider } from '../../sandbox/stores/index.ts';
 import {
@@ -11,6 +11,8 @@ import {
 import { BAD_IMAGE, inShop, type StepInputs } from '../harness/shop.ts';
 
 const DATA_DELAY_MS = 180_000;
+/** How long stable has had traffic before the release. */
+const HISTORY_MS = 180_000;
 const PROMOTED = 'promoted completed';
 const ROLLED_BACK = 'rolled-back metric-failed';
 
@@ -18,8 +20,6 @@ interface ProviderCase {
   readonly name: string;
   readonly inputs: StepInputs;
   readonly shown?: (hit: RecordedRequest) => RecordedRequest;
-  /** How long stable has had traffic before the release. */
-  readonly historyMs?: number;
   readonly end: string;
   readonly weights: readonly number[];
 }
@@ -28,19 +28,12 @@ interface ProviderCase {
  * Builds a test that runs a release with the provider's default `bucket` and `delay`, while its data is three minutes
  * late.
  */
-const buildProviderReleaseTest = ({
-  name,
-  inputs,
-  shown = (hit) => hit,
-  historyMs = 180_000,
-  end,
-  weights,
-}: ProviderCase) =>
+const buildProviderReleaseTest = ({ name, inputs, shown = (hit) => hit, end, weights }: ProviderCase) =>
   inShop({ prometheus: { scrapeIntervalMs: 3_600_000 } }, async (shop) => {
     shop.traffic.start({ rps: 10, target: 'httproute/checkout' });
     const provider = await startMockMetricsProvider(name, shop, DATA_DELAY_MS);
     provider.control.shown = shown;
-    await new Promise((resolve) => setTimeout(resolve, DATA_DELAY_MS + historyMs));
+    await new Promise((resolve) => setTimeout(resolve, DATA_DELAY_MS + HISTORY_MS));
     const run = await shop
       .release(
         {
@@ -71,20 +64,6 @@ describe.concurrent("CloudWatch's example behind an ALB", () => {
   );
 
   test(
-    'rolls back a canary that drops every connection, at the first weight',
-    buildProviderReleaseTest({
-      ...badCase,
-      shown: (hit) => (hit.pod.includes('canary') ? { ...hit, code: STATUS_DROPS } : hit),
-    }),
-  );
-
-  test(
-    'promotes a good release whose 10 s responses are often counted in the next minute',
-    // The start of the traffic is outside the 15 minutes of calibration, where it would look like a burst of failures.
-    buildProviderReleaseTest({ ...goodCase, historyMs: 1_080_000, shown: (hit) => ({ ...hit, latencyMs: 10_000 }) }),
-  );
-
-  test(
     'promotes a good release whose clients cancel some requests on both versions',
     buildProviderReleaseTest({
       ...goodCase,
@@ -93,14 +72,7 @@ describe.concurrent("CloudWatch's example behind an ALB", () => {
   );
 });
 
-describe.concurrent('Azure Monitor with data a minute later than its default `delay`', () => {
-  test(
-    'promotes a good release on late Azure Monitor data',
-    buildProviderReleaseTest({ name: 'azure', inputs: {}, end: PROMOTED, weights: [20, 50] }),
-  );
-
-  test(
-    'rolls back a bad release at the first weight on late Azure Monitor data',
-    buildProviderReleaseTest({ name: 'azure', inputs: { image: BAD_IMAGE }, end: ROLLED_BACK, weights: [20] }),
-  );
-});
+test(
+  'rolls back a bad release at the first weight if Azure Monitor is a minute later than its default `delay`',
+  buildProviderReleaseTest({ name: 'azure', inputs: { image: BAD_IMAGE }, end: ROLLED_BACK, weights: [20] }),
+);

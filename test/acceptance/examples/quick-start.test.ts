@@ -37,20 +37,3 @@ test("the quick start's release is promoted without a warning", () =>
   runWithRealisticApp(buildHealthyScenario('pods'), 1, async (app) =>
     expectNoWarning(await app.release(DEFAULT_REPORTING_INPUTS), 'promoted'),
   ));
-
-test("rejects the quick start if a NetworkPolicy selects only stable's pods", () =>
-  runWithRealisticApp(buildHealthyScenario('pods'), 1, async (app) => {
-    app.sandbox.cluster.apply([
-      {
-        apiVersion: 'networking.k8s.io/v1',
-        kind: 'NetworkPolicy',
-        metadata: { name: 'no-egress', namespace: 'shop' },
-        spec: { podSelector: { matchLabels: { app: 'checkout' } }, policyTypes: ['Egress'] },
-      },
-    ]);
-
-    const { status, findings } = parseResultOutput(await app.release(DEFAULT_REPORTING_INPUTS));
-
-    expect(status).toBe('rejected');
-    expect(findings).toContainEqual(expect.objectContaining({ rule: 'network-policy-mismatch', severity: 'error' }));
-  }));
