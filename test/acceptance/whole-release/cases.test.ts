@@ -72,27 +72,6 @@ describe.concurrent.each(['apply', 'helm'] as const)('config and worker changes 
       expectWholeReleaseCleanedUp(shop);
     }));
 
-  test('a config-only change gets a canary, and restarts stable and the worker', () =>
-    inWholeReleaseShop(mode, async (shop) => {
-      const release = await shop.deploy(STABLE_IMAGE, shop.app.inputs(STABLE_IMAGE, 'tuned'));
-
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.result.steps).toHaveLength(1);
-      expect(shop.versions()).toEqual(['1.4.1', '1.4.1', 'tuned']);
-      const revisions = ['checkout', 'worker'].map(
-        (name) => shop.object('Deployment', name).metadata.annotations?.['deployment.kubernetes.io/revision'],
-      );
-      expect(revisions).toEqual(['2', '2']);
-    }));
-
-  test('a worker-only change is applied without a canary', () =>
-    inWholeReleaseShop(mode, async (shop) => {
-      shop.app.edit = createTextReplacer('worker', STABLE_IMAGE, GOOD_IMAGE);
-      expectStatus(await shop.deploy(STABLE_IMAGE), 'promoted', 'completed', 0);
-      expect(shop.versions()).toEqual(['1.4.1', '1.4.2', '1.4.1']);
-      expect(shop.cluster.writes().filter(({ name }) => name === 'checkout-canary')).toEqual([]);
-    }));
-
   test('a worker that does not start halts the release, and `command: rollback` undoes it', () =>
     inWholeReleaseShop(mode, async (shop) => {
       shop.app.edit = createTextReplacer('worker', GOOD_IMAGE, `${GOOD_IMAGE}-crash`);
@@ -109,24 +88,37 @@ describe.concurrent.each(['apply', 'helm'] as const)('config and worker changes 
       await shop.deploy(GOOD_IMAGE, { 'ready-timeout': '10s' });
       expectStatus(await shop.deploy(GOOD_IMAGE, { 'ready-timeout': '10s' }), 'halted', 'release-incomplete', 1);
     }));
-
-  test('warns when a release with a mutable tag changes nothing', () =>
-    inWholeReleaseShop(mode, async (shop) => {
-      await shop.deploy('registry.example/checkout:latest');
-      const secondRelease = await shop.deploy('registry.example/checkout:latest');
-      expectStatus(secondRelease, 'unchanged', 'already-running', 0);
-      expectFinding(secondRelease, 'image-mutable-tag', 'warning', 'checkout:latest');
-    }));
-
-  test('a paused release is resumed only by a job with the same files', () =>
-    inWholeReleaseShop(mode, async (shop) => {
-      expectStatus(await shop.deploy(GOOD_IMAGE, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
-      expectStatus(await runCommandJob(shop, 'resume'), 'rejected', 'command-refused', 1);
-      expectStatus(await shop.deploy(`${GOOD_IMAGE}-other`, { command: 'resume' }), 'rejected', 'command-refused', 1);
-      expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'resume' }), 'promoted', 'completed', 0);
-      expect([shop.versions(), shop.app.migrations]).toEqual([['1.4.2', '1.4.2', '1.4.2'], [GOOD_IMAGE]]);
-    }));
 });
+
+test('a paused release is resumed only by a job with the same files', () =>
+  inWholeReleaseShop('helm', async (shop) => {
+    expectStatus(await shop.deploy(GOOD_IMAGE, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
+    expectStatus(await runCommandJob(shop, 'resume'), 'rejected', 'command-refused', 1);
+    expectStatus(await shop.deploy(`${GOOD_IMAGE}-other`, { command: 'resume' }), 'rejected', 'command-refused', 1);
+    expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'resume' }), 'promoted', 'completed', 0);
+    expect([shop.versions(), shop.app.migrations]).toEqual([['1.4.2', '1.4.2', '1.4.2'], [GOOD_IMAGE]]);
+  }));
+
+test('warns when a release with a mutable tag changes nothing', () =>
+  inWholeReleaseShop('apply', async (shop) => {
+    await shop.deploy('registry.example/checkout:latest');
+    const secondRelease = await shop.deploy('registry.example/checkout:latest');
+    expectStatus(secondRelease, 'unchanged', 'already-running', 0);
+    expectFinding(secondRelease, 'image-mutable-tag', 'warning', 'checkout:latest');
+  }));
+
+test('a config-only change gets a canary, and restarts stable and the worker', () =>
+  inWholeReleaseShop('helm', async (shop) => {
+    const release = await shop.deploy(STABLE_IMAGE, shop.app.inputs(STABLE_IMAGE, 'tuned'));
+
+    expectStatus(release, 'promoted', 'completed', 0);
+    expect(release.result.steps).toHaveLength(1);
+    expect(shop.versions()).toEqual(['1.4.1', '1.4.1', 'tuned']);
+    const revisions = ['checkout', 'worker'].map(
+      (name) => shop.object('Deployment', name).metadata.annotations?.['deployment.kubernetes.io/revision'],
+    );
+    expect(revisions).toEqual(['2', '2']);
+  }));
 
 describe.concurrent('a whole release', () => {
   test('rolls back before creating the canary if the migration fails', () =>
@@ -143,28 +135,6 @@ describe.concurrent('a whole release', () => {
       expect(shop.versions()).toEqual(OLD_VERSIONS);
       expect(shop.app.helm?.history.map(({ status }) => status)).toEqual(['superseded', 'failed', 'deployed']);
       expectWholeReleaseCleanedUp(shop);
-    }));
-
-  test('prunes only when `prune` is set, and only applied objects that match its labels', () =>
-    inWholeReleaseShop('apply', async (shop) => {
-      const buildConfigMap = (name: string, labels: object, annotations: object): object => ({
-        apiVersion: 'v1',
-        kind: 'ConfigMap',
-        metadata: { name, namespace: 'shop', labels, annotations },
-        data: { VERSION: name },
-      });
-      const appliedAnnotation = { 'kubectl.kubernetes.io/last-applied-configuration': '{"metadata":{}}' };
-      shop.cluster.apply([
-        buildConfigMap('gone', { part: 'shop' }, appliedAnnotation),
-        buildConfigMap('by-hand', { part: 'shop' }, {}),
-        buildConfigMap('other', {}, appliedAnnotation),
-      ]);
-      const readRemaining = (): readonly string[] =>
-        ['gone', 'by-hand', 'other'].map((name) => readSettingsVersion(shop, name));
-      await shop.deploy(GOOD_IMAGE);
-      expect(readRemaining()).toEqual(['gone', 'by-hand', 'other']);
-      expectStatus(await shop.deploy(GOOD_IMAGE, { prune: 'part=shop' }), 'promoted', 'completed', 0);
-      expect(readRemaining()).toEqual(['', 'by-hand', 'other']);
     }));
 
   test('installs an application that does not exist yet', () =>

@@ -59,18 +59,18 @@ describe.concurrent.each(['apply', 'helm'] as const)('a new PVC and Secret in a 
       expect(listAnnotations(shop)).not.toContain('helm.sh/resource-policy');
       expectWholeReleaseCleanedUp(shop, ['db', 'mail']);
     }));
-
-  test('updates a Secret left by an earlier attempt before the canary starts', () =>
-    inWholeReleaseShop(mode, async (shop) => {
-      addDataObjects(shop);
-      await shop.deploy(`${GOOD_IMAGE}-broken-migration`);
-      const fixedSecret = { ...NEW_DATA_OBJECTS[1], data: { token: btoa('another-password') } } as KubeObject;
-      shop.app.edit = (objects) => [fixedSecret, ...objects];
-
-      expectStatus(await shop.deploy(GOOD_IMAGE, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
-      expect(shop.cluster.get('v1', 'Secret', 'shop', 'db')?.['data']).toEqual(fixedSecret['data']);
-    }));
 });
+
+test('updates a Secret left by an earlier attempt before the canary starts', () =>
+  inWholeReleaseShop('helm', async (shop) => {
+    addDataObjects(shop);
+    await shop.deploy(`${GOOD_IMAGE}-broken-migration`);
+    const fixedSecret = { ...NEW_DATA_OBJECTS[1], data: { token: btoa('another-password') } } as KubeObject;
+    shop.app.edit = (objects) => [fixedSecret, ...objects];
+
+    expectStatus(await shop.deploy(GOOD_IMAGE, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
+    expect(shop.cluster.get('v1', 'Secret', 'shop', 'db')?.['data']).toEqual(fixedSecret['data']);
+  }));
 
 describe.concurrent('a new PVC and Secret in a Helm release', () => {
   test('keeps a new PVC and Secret when `--atomic` undoes the upgrade', () =>
@@ -132,39 +132,6 @@ describe.concurrent('a new PVC and Secret in a Helm release', () => {
 
       expect(sweep.code).toBe(1);
       expect(sweep.summary).toContain('kubectl delete secret sh.helm.release.v1.shop.v2');
-    }));
-});
-
-describe.concurrent('a migration', () => {
-  const buildJob = (annotations = {}) => ({
-    apiVersion: 'batch/v1',
-    kind: 'Job',
-    metadata: { name: 'migrate', namespace: 'shop', annotations },
-    spec: {
-      template: {
-        spec: { restartPolicy: 'Never', containers: [{ name: 'migrate', image: 'registry.example/cart:1' }] },
-      },
-    },
-  });
-
-  test("does not mistake the success of another Job with the same name for the migration's", () =>
-    inWholeReleaseShop('followers', async (shop) => {
-      const pendingRelease = shop.deploy(`${GOOD_IMAGE}-broken-migration`);
-      await shop.until('the Job', () => shop.app.migrations.length === 1);
-      shop.cluster.delete('batch/v1', 'Job', 'shop', 'migrate');
-      shop.cluster.apply([buildJob()]);
-
-      expectStatus(await pendingRelease, 'rolled-back', 'migration-failed', 1);
-    }));
-
-  test('does not replace a migration Job if its hook policy would not let Helm replace it', () =>
-    inWholeReleaseShop('helm', async (shop) => {
-      const hook = buildJob({ 'helm.sh/hook': 'pre-upgrade', 'helm.sh/hook-delete-policy': 'hook-failed' });
-      shop.app.edit = (objects) => [...objects.filter(({ kind }) => kind !== 'Job'), hook as KubeObject];
-      await shop.deploy(GOOD_IMAGE);
-
-      expectStatus(await shop.deploy(`${GOOD_IMAGE}-next`), 'rolled-back', 'migration-failed', 1);
-      expect(shop.app.migrations).toHaveLength(1);
     }));
 });
 

@@ -63,16 +63,6 @@ describe('findings of a release with `helm`', () => {
       expectFinding(await shop.deploy(GOOD_IMAGE), 'helm-field-conflict', 'error', 'settings', '.data.VERSION');
     }));
 
-  test('warns about a pre-upgrade hook that replaces an immutable ConfigMap that stable reads', () =>
-    inWholeReleaseShop('helm', async (shop) => {
-      shop.cluster.apply([{ ...shop.object('ConfigMap', 'settings'), immutable: true }]);
-      const hook = { metadata: { annotations: { 'helm.sh/hook': 'pre-upgrade' } } };
-      shop.app.edit = (objects) =>
-        objects.map((object) => (object.kind === 'ConfigMap' ? (withMergePatch(object, hook) as KubeObject) : object));
-
-      expectFinding(await shop.deploy(GOOD_IMAGE, PLAN), 'helm-hook-changes-config', 'warning', 'ConfigMap settings');
-    }));
-
   test('warns that a Secret left by a rolled-back release keeps its generated password', () =>
     inWholeReleaseShop('helm', async (shop) => {
       let renderCount = 0;

@@ -1,5 +1,5 @@
 // Tests that commands, cancellation and recovery treat a release of several Deployments as a whole.
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import {
   buildGroupRelease,
@@ -17,7 +17,7 @@ import {
   startShopRelease,
 } from '../harness/rollout-control.ts';
 import type { Team } from '../harness/team.ts';
-import { expectTeamCleanedUp, TEAM_TOOLS } from '../harness/team.ts';
+import { expectTeamCleanedUp } from '../harness/team.ts';
 import { setUpWatchdogAccount } from '../harness/watchdog-account.ts';
 
 const startGroupRelease = async (team: Team, inputs = {}) => {
@@ -40,44 +40,42 @@ const blockStableUpdateOfApi = ({ cluster }: Team) => {
   return () => listeners.delete(block);
 };
 
-describe.each(TEAM_TOOLS)('several Deployments with %s', (tool) => {
-  test('pause at `until`, survive a sweep, and resume by any of their names', () =>
-    inGroupShop(tool, async (team) => {
-      const objects = buildGroupRelease('2');
-      expectStatus(await team.deploy(objects, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
-      for (const command of ['sweep', 'status']) {
-        const entries = getRolloutEntries(await runCommandJob(team, command, { deployment: '' }));
-        expect(entries).toMatchObject(GROUP_SERVICES.map((deployment) => ({ deployment, weight: 20, failed: false })));
-      }
-      expectStatus(await runCommandJob(team, 'resume'), 'rejected', 'command-refused', 1);
+test('all pause at `until`, survive a sweep, and resume by any of their names', () =>
+  inGroupShop('apply', async (team) => {
+    const objects = buildGroupRelease('2');
+    expectStatus(await team.deploy(objects, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
+    for (const command of ['sweep', 'status']) {
+      const entries = getRolloutEntries(await runCommandJob(team, command, { deployment: '' }));
+      expect(entries).toMatchObject(GROUP_SERVICES.map((deployment) => ({ deployment, weight: 20, failed: false })));
+    }
+    expectStatus(await runCommandJob(team, 'resume'), 'rejected', 'command-refused', 1);
 
-      expectStatus(
-        await runCommandJob(team, 'resume', { ...team.toInputs(objects), deployment: 'admin' }),
-        'promoted',
-        'completed',
-        0,
-      );
-      expectGroupOnVersion(team, '2');
-    }));
+    expectStatus(
+      await runCommandJob(team, 'resume', { ...team.toInputs(objects), deployment: 'admin' }),
+      'promoted',
+      'completed',
+      0,
+    );
+    expectGroupOnVersion(team, '2');
+  }));
 
-  test.each([
-    ['abort', '1'],
-    ['promote', '2'],
-  ])('halt with all users on the canaries if one stable stays unready, until `%s`', (command, tag) =>
-    inGroupShop(tool, async (team) => {
-      const objects = buildGroupRelease('2');
-      const unblock = blockStableUpdateOfApi(team);
-      expectStatus(await team.deploy(objects), 'halted', 'promote-failed', 1);
-      expect(readGroupCanaryWeights(team)).toEqual([100, 100, 100]);
+test.each([
+  ['helm', 'abort', '1'],
+  ['apply', 'promote', '2'],
+] as const)('with %s, all users stay on the canaries if one stable stays unready, until `%s`', (tool, command, tag) =>
+  inGroupShop(tool, async (team) => {
+    const objects = buildGroupRelease('2');
+    const unblock = blockStableUpdateOfApi(team);
+    expectStatus(await team.deploy(objects), 'halted', 'promote-failed', 1);
+    expect(readGroupCanaryWeights(team)).toEqual([100, 100, 100]);
 
-      unblock();
-      evictAppPods(team, 'api', 100);
-      const ended = await runCommandJob(team, command, team.toInputs(objects));
-      expect(ended.outputs['status'], ended.stdout).toBe(command === 'abort' ? 'aborted' : 'promoted');
-      expectGroupOnVersion(team, tag);
-    }),
-  );
-});
+    unblock();
+    evictAppPods(team, 'api', 100);
+    const ended = await runCommandJob(team, command, team.toInputs(objects));
+    expect(ended.outputs['status'], ended.stdout).toBe(command === 'abort' ? 'aborted' : 'promoted');
+    expectGroupOnVersion(team, tag);
+  }),
+);
 
 test('a cancellation rolls all back', () =>
   inGroupShop('helm', async (team) => {
@@ -87,21 +85,17 @@ test('a cancellation rolls all back', () =>
     expectGroupOnVersion(team, '1');
   }));
 
-test.each([
-  ['abort', 'aborted', '1'],
-  ['promote', 'promoted', '2'],
-])('`%s` for one Deployment reaches the running release', (command, status, tag) =>
+test('`pause` and `promote` for one Deployment reach the running release', () =>
   inGroupShop('helm', async (team) => {
     const running = await startGroupRelease(team);
     expectStatus(await runCommandJob(team, 'pause', { deployment: 'admin' }), 'accepted', 'handed-over', 0);
     await waitMs(150_000);
     expect(readGroupCanaryWeights(team)).toEqual([50, 50, 50]);
 
-    expectStatus(await runCommandJob(team, command, { deployment: 'api' }), 'accepted', 'handed-over', 0);
-    expect((await running.ended).outputs['status']).toBe(status);
-    expectGroupOnVersion(team, tag);
-  }),
-);
+    expectStatus(await runCommandJob(team, 'promote', { deployment: 'api' }), 'accepted', 'handed-over', 0);
+    expect((await running.ended).outputs['status']).toBe('promoted');
+    expectGroupOnVersion(team, '2');
+  }));
 
 test('one approval lets all go on', () =>
   inGroupShop('apply', async (team) => {
@@ -168,10 +162,11 @@ test('a sweep counts the release as one rollout, and names each Deployment once 
     expectGroupOnVersion(team, '1');
   }));
 
-test('a rollback that names one Deployment still finds the others after an API outage', () =>
+test('a rollback that names one Deployment undoes all, even after an API outage', () =>
   inGroupShop('helm', async (team) => {
     const objects = buildGroupRelease('2');
     await team.deploy(objects);
+    expect(team.helm?.history).toHaveLength(2);
     const outageEndsAt = Date.now() + 20_000;
     team.cluster.faults.push({
       matches: ({ verb, resource }) => verb === 'get' && resource === 'deployments' && Date.now() < outageEndsAt,
@@ -181,4 +176,5 @@ test('a rollback that names one Deployment still finds the others after an API o
 
     expectStatus(rollback, 'promoted', 'completed', 0);
     expect(rollback.result.services).toHaveLength(3);
+    expectGroupOnVersion(team, '1');
   }));

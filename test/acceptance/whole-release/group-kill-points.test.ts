@@ -1,6 +1,6 @@
 // Kills the runner of a release of several Deployments between two members' writes.
 import { expect, test } from 'vitest';
-import { sampleCombinations } from '../../case-sampling.ts';
+import { sampleCombinations, sampleEverySecond } from '../../case-sampling.ts';
 import {
   buildGroupRelease,
   expectGroupOnVersion,
@@ -20,8 +20,8 @@ const KILL_POINTS = [
   ['shift', 'patch httproutes api'],
   ['all-traffic', 'patch httproutes admin'],
   ['commit', 'patch httproutes api'],
-  ['update-stable', 'patch deployments web'],
   ['update-stable', 'patch deployments admin'],
+  ['update-stable', 'patch deployments web'],
   ['return-all', 'patch httproutes api'],
   ['remove-canary', 'delete deployments api'],
   ['finish-application', 'patch deployments api'],
@@ -48,13 +48,12 @@ const RECOVERIES = {
   },
 };
 
-const cases = TEAM_TOOLS.flatMap((tool) =>
-  sampleCombinations(
-    KILL_POINTS,
-    Object.entries(RECOVERIES).flatMap(([by, recover]) => [true, false].map((isLost) => ({ by, recover, isLost }))),
-    ([stage, write], recovery) => ({ tool, stage, write, ...recovery }),
-  ),
+const kills = sampleCombinations(
+  KILL_POINTS,
+  Object.entries(RECOVERIES).flatMap(([by, recover]) => [true, false].map((isLost) => ({ by, recover, isLost }))),
+  ([stage, write], recovery) => ({ stage, write, ...recovery }),
 );
+const cases = sampleCombinations(sampleEverySecond(kills), TEAM_TOOLS, (kill, tool) => ({ tool, ...kill }));
 
 test.each(cases)(
   'recovers $tool killed at $write in $stage (write lost: $isLost) by $by',

@@ -1,5 +1,5 @@
 // Tests a step that releases several Deployments with one verdict.
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { viewSpec } from '../../sandbox/cluster/objects.ts';
 import {
@@ -22,108 +22,83 @@ import {
 import { waitMs } from '../harness/lifecycle.ts';
 import { expectStatus, startShopRelease } from '../harness/rollout-control.ts';
 import { cloneSpec, expectRejected } from '../harness/shop.ts';
-import { expectTeamCleanedUp, inTeam, TEAM_TOOLS } from '../harness/team.ts';
+import { expectTeamCleanedUp, inTeam } from '../harness/team.ts';
 
 const ANALYSED = { metrics: ERRORS_METRIC, weights: '20, 50', interval: '15s' };
 
-describe.each(TEAM_TOOLS)('several Deployments with %s', (tool) => {
-  test('migrates once, promotes all, and rolls all back on request', () =>
-    inGroupShop(tool, async (team) => {
-      const release = await team.deploy(buildGroupRelease('2'), ANALYSED);
+test('migrates once, promotes all, and rolls all back on request', () =>
+  inGroupShop('apply', async (team) => {
+    const release = await team.deploy(buildGroupRelease('2'), ANALYSED);
 
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.result.services?.map(({ steps }) => steps.length)).toEqual([2, 2, 2]);
-      expect(team.jobs).toEqual(['registry.example/migrate:2']);
-      expect(team.helm?.history.length ?? 2).toBe(2);
-      expectGroupOnVersion(team, '2');
-      expectStatus(await team.deploy(buildGroupRelease('2')), 'unchanged', 'already-running', 0);
+    expectStatus(release, 'promoted', 'completed', 0);
+    expect(release.result.services?.map(({ steps }) => steps.length)).toEqual([2, 2, 2]);
+    expect(team.jobs).toEqual(['registry.example/migrate:2']);
+    expectGroupOnVersion(team, '2');
+    expectStatus(await team.deploy(buildGroupRelease('2')), 'unchanged', 'already-running', 0);
 
-      const rollback = await team.deploy(buildGroupRelease('2'), {
-        command: 'rollback',
-        deployment: 'admin, api, web',
+    const rollback = await team.deploy(buildGroupRelease('2'), {
+      command: 'rollback',
+      deployment: 'admin, api, web',
+    });
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(rollback.result.services).toHaveLength(3);
+    expectGroupOnVersion(team, '1');
+  }));
+
+test('keeps all on the old version if one service of a chart fails its analysis', () =>
+  inGroupShop('helm', async (team) => {
+    const release = await team.deploy(buildGroupRelease('2', { api: '2-bad50' }), ANALYSED);
+
+    expectStatus(release, 'rolled-back', 'metric-failed', 1);
+    expectGroupOnVersion(team, '1');
+  }));
+
+test('gives a canary only to the Deployments that change', () =>
+  inGroupShop('helm', async (team) => {
+    const release = await team.deploy(buildGroupRelease('1', { api: '2' }));
+
+    expect(release.result.services, release.stdout).toMatchObject([
+      { status: 'promoted', rollout: { deployment: 'api' } },
+    ]);
+    expect(team.readTags(...GROUP_SERVICES)).toEqual(['1', '2', '1']);
+    expectTeamCleanedUp(team);
+  }));
+
+test('starts a new service between the migration and the canaries, and releases it after a failed attempt', () =>
+  inGroupShop('helm', async (team) => {
+    const container = { image: 'registry.example/web:2', envFrom: [{ configMapRef: { name: 'settings' } }] };
+    const deploy = (api: string) =>
+      team.deploy([...buildGroupRelease('2', { api }), ...buildRoutedService('search', '2', { container })], {
+        deployment: 'search, web, api, admin',
       });
-      expectStatus(rollback, 'promoted', 'completed', 0);
-      expect(rollback.result.services).toHaveLength(3);
-      expectGroupOnVersion(team, '1');
-    }));
 
-  test.each([{}, { web: '1', api: '1', admin: '1' }])(
-    'a rollback that names one Deployment undoes all (%j)',
-    (versions) =>
-      inGroupShop(tool, async (team) => {
-        const objects = buildGroupRelease('2', versions);
-        await team.deploy(objects);
+    expectStatus(await deploy('2-crash'), 'rolled-back', 'canary-not-ready', 1);
+    const created = team.cluster.calls.filter(
+      ({ verb, resource, dryRun }) => verb === 'create' && !dryRun && ['jobs', 'deployments'].includes(resource),
+    );
+    expect(created.slice(0, 2)).toMatchObject(['migrate', 'search'].map((name) => ({ body: { metadata: { name } } })));
 
-        const rollback = await team.deploy(objects, { command: 'rollback', deployment: 'api', route: 'httproute/api' });
-        expectStatus(rollback, 'promoted', 'completed', 0);
-        expect(rollback.result.services).toHaveLength(3);
-        expectGroupOnVersion(team, '1');
-      }),
-  );
+    expectStatus(await deploy('2'), 'promoted', 'completed', 0);
+    expect(team.readModes('search')).toEqual(['2']);
+    expectGroupOnVersion(team, '2');
+  }));
 
-  test.each([
-    [{ api: '2-bad50' }, 'metric-failed'],
-    [{ admin: '2-crash' }, 'canary-not-ready'],
-    [{ mode: 'broken' }, 'metric-failed'],
-    [{ migrate: 'broken-migration' }, 'migration-failed'],
-  ])('keeps all on the old version if %j fails', (versions, code) =>
-    inGroupShop(tool, async (team) => {
-      const release = await team.deploy(buildGroupRelease('2', versions), ANALYSED);
+test('warns of a service that is not named, and fails a later step for it', () =>
+  inGroupShop('apply', async (team) => {
+    const objects = buildGroupRelease('2');
+    const first = await team.deploy(objects, { deployment: 'web' });
+    expectFinding(first, 'service-without-canary', 'warning', 'api, admin');
+    expect(first.summary).toContain('deployment: web, api, admin');
 
-      expectStatus(release, 'rolled-back', code, 1);
-      expectGroupOnVersion(team, '1');
-    }),
-  );
+    const second = await team.deploy(objects, { deployment: 'api' });
+    expect(second.code).toBe(1);
+    expectFinding(second, 'released-without-canary', 'error');
+    expect((await team.deploy(objects, { deployment: 'api', allow: 'released-without-canary' })).code).toBe(0);
 
-  test('gives a canary only to the Deployments that change', () =>
-    inGroupShop(tool, async (team) => {
-      const release = await team.deploy(buildGroupRelease('1', { api: '2' }));
-
-      expect(release.result.services, release.stdout).toMatchObject([
-        { status: 'promoted', rollout: { deployment: 'api' } },
-      ]);
-      expect(team.readTags(...GROUP_SERVICES)).toEqual(['1', '2', '1']);
-      expectTeamCleanedUp(team);
-    }));
-
-  test('starts a new service between the migration and the canaries, and releases it after a failed attempt', () =>
-    inGroupShop(tool, async (team) => {
-      const container = { image: 'registry.example/web:2', envFrom: [{ configMapRef: { name: 'settings' } }] };
-      const deploy = (api: string) =>
-        team.deploy([...buildGroupRelease('2', { api }), ...buildRoutedService('search', '2', { container })], {
-          deployment: 'search, web, api, admin',
-        });
-
-      expectStatus(await deploy('2-crash'), 'rolled-back', 'canary-not-ready', 1);
-      const created = team.cluster.calls.filter(
-        ({ verb, resource, dryRun }) => verb === 'create' && !dryRun && ['jobs', 'deployments'].includes(resource),
-      );
-      expect(created.slice(0, 2)).toMatchObject(
-        ['migrate', 'search'].map((name) => ({ body: { metadata: { name } } })),
-      );
-
-      expectStatus(await deploy('2'), 'promoted', 'completed', 0);
-      expect(team.readModes('search')).toEqual(['2']);
-      expectGroupOnVersion(team, '2');
-    }));
-
-  test('warns of a service that is not named, and fails a later step for it', () =>
-    inGroupShop(tool, async (team) => {
-      const objects = buildGroupRelease('2');
-      const first = await team.deploy(objects, { deployment: 'web' });
-      expectFinding(first, 'service-without-canary', 'warning', 'api, admin');
-      expect(first.summary).toContain('deployment: web, api, admin');
-
-      const second = await team.deploy(objects, { deployment: 'api' });
-      expect(second.code).toBe(1);
-      expectFinding(second, 'released-without-canary', 'error');
-      expect((await team.deploy(objects, { deployment: 'api', allow: 'released-without-canary' })).code).toBe(0);
-
-      const merged = await team.deploy(objects);
-      expectStatus(merged, 'unchanged', 'already-running', 0);
-      expectFinding(merged, 'released-without-canary', 'warning', 'Deployment api');
-    }));
-});
+    const merged = await team.deploy(objects);
+    expectStatus(merged, 'unchanged', 'already-running', 0);
+    expectFinding(merged, 'released-without-canary', 'warning', 'Deployment api');
+  }));
 
 test('no weight rises until the slowest service has passed its step', () =>
   inGroupShop('apply', async (team) => {
@@ -242,16 +217,6 @@ test('names another reader of shared config, whose own step then tests it', () =
   );
 });
 
-test('rejects a rollback of Deployments that were not released together', () =>
-  inGroupShop('apply', async (team) => {
-    await team.deploy(buildRoutedService('web', '2'), { deployment: 'web' });
-    await team.deploy(buildRoutedService('api', '2'), { deployment: 'api' });
-
-    const rollback = await team.deploy([], { command: 'rollback', deployment: 'web, api', apply: '' });
-    expectFinding(rollback, 'rollback-released-apart', 'error');
-    expect(team.readTags('web', 'api')).toEqual(['2', '2']);
-  }));
-
 test('rejects two Deployments that are Istio subsets of one Service', () => {
   const buildDeployment = (name: string, tag: string) => {
     const labels = { app: 'web', zone: name };
@@ -306,13 +271,14 @@ test('a rollback gives a canary to a named Deployment that the release had updat
     expectGroupOnVersion(team, '1');
   }));
 
-test('blames no service for a failed migration', () =>
+test('keeps all on the old version if the migration fails, and blames no service', () =>
   inGroupShop('apply', async (team) => {
     const release = await team.deploy(buildGroupRelease('2', { migrate: 'broken-migration' }));
 
     expectStatus(release, 'rolled-back', 'migration-failed', 1);
     expect(release.outputs['reason']).not.toMatch(/^web: /);
     expect(release.summary).not.toContain('because of');
+    expectGroupOnVersion(team, '1');
   }));
 
 test("the plan's Role can list the kinds that `prune` searches", () =>

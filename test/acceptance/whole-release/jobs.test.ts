@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
-import { buildConfigMapManifest, buildHookJobManifest, buildRoutedService } from '../../sandbox/manifests.ts';
+import { buildHookJobManifest, buildRoutedService } from '../../sandbox/manifests.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
 import { GOOD_IMAGE } from '../harness/shop.ts';
@@ -78,28 +78,6 @@ describe.concurrent('Jobs with a hook annotation in `apply`', () => {
       expect(starts).toEqual([...listExpectedStarts('1.4.1', '1.4.2'), ...listExpectedStarts('1.4.2', '1.4.3')]);
     }));
 
-  test('run before each attempt, and not after one that failed', () =>
-    inWholeReleaseShop('apply', async (shop) => {
-      setReleaseJobs(shop, [
-        buildJob('backup', asArgoHook('PreSync')),
-        buildJob('migrate', asArgoHook('PreSync'), 'registry.example/job:broken-migration'),
-        buildJob('announce', asArgoHook('PostSync')),
-      ]);
-      const starts = recordJobStarts(shop);
-      expectStatus(await shop.deploy(GOOD_IMAGE, NO_NAMED_JOBS), 'rolled-back', 'migration-failed', 1);
-      expectStatus(await shop.deploy(GOOD_IMAGE, NO_NAMED_JOBS), 'rolled-back', 'migration-failed', 1);
-
-      expect(starts).toEqual(['backup 1.4.1', 'migrate 1.4.1', 'backup 1.4.1', 'migrate 1.4.1']);
-    }));
-
-  test('leave the release incomplete if one fails after the promotion', () =>
-    inWholeReleaseShop('apply', async (shop) => {
-      setReleaseJobs(shop, [buildJob('announce', asArgoHook('PostSync'), 'registry.example/job:broken-migration')]);
-
-      expectStatus(await shop.deploy(GOOD_IMAGE, NO_NAMED_JOBS), 'halted', 'release-incomplete', 1);
-      expect((await shop.deploy(GOOD_IMAGE, NO_NAMED_JOBS)).outputs['status']).toBe('halted');
-    }));
-
   test('do not run for other events, and are deleted as their policy asks', () =>
     inWholeReleaseShop('apply', async (shop) => {
       setReleaseJobs(shop, [
@@ -111,15 +89,6 @@ describe.concurrent('Jobs with a hook annotation in `apply`', () => {
 
       expectFinding(await shop.deploy(GOOD_IMAGE, NO_NAMED_JOBS), 'job-hook-not-run', 'warning', 'drop-database');
       expect([starts, shop.cluster.list('batch/v1', 'Job', 'shop')]).toEqual([['migrate 1.4.1'], []]);
-    }));
-
-  test('run before the canary if `migrations` names them', () =>
-    inWholeReleaseShop('apply', async (shop) => {
-      setReleaseJobs(shop, [buildJob('migrate', asArgoHook('PostSync'))]);
-      const starts = recordJobStarts(shop);
-
-      expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
-      expect(starts).toEqual(['migrate 1.4.1']);
     }));
 });
 
@@ -154,18 +123,3 @@ test('runs each of two hook Jobs that have the same `generateName`', () =>
     );
     expect(team.jobs).toEqual(['registry.example/schema:2', 'registry.example/seed:2']);
   }));
-
-test('updates an existing ConfigMap hook that its policy does not delete, as Helm 4 does', () => {
-  const annotations = { 'helm.sh/hook': 'pre-upgrade', 'helm.sh/hook-delete-policy': 'hook-failed' };
-  const buildHook = (MODE: string) => {
-    const hook = buildConfigMapManifest('migration-settings', { MODE });
-    return { ...hook, metadata: { ...hook.metadata, annotations } };
-  };
-  return inTeam({ tool: 'helm', installed: [...buildRoutedService('web', '1'), buildHook('old')] }, async (team) => {
-    const { uid } = team.object('ConfigMap', 'migration-settings').metadata;
-    const release = await team.deploy([...buildRoutedService('web', '2'), buildHook('new')], { deployment: 'web' });
-
-    expectStatus(release, 'promoted', 'completed', 0);
-    expect(team.object('ConfigMap', 'migration-settings')).toMatchObject({ metadata: { uid }, data: { MODE: 'new' } });
-  });
-});

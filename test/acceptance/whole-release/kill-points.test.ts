@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { sampleCombinations } from '../../case-sampling.ts';
+import { sampleCombinations, sampleEverySecond } from '../../case-sampling.ts';
 import type { AuditEntry } from '../../sandbox/cluster/requests.ts';
 import { getRolloutEntries, readRouteWeights, readSavedState, runCommandJob } from '../harness/rollout-control.ts';
 import { GOOD_IMAGE } from '../harness/shop.ts';
@@ -103,7 +103,7 @@ const cases = WHOLE_RELEASE_MODES.flatMap((form) =>
 );
 
 describe.concurrent('a whole release whose runner dies', () => {
-  test.each(cases)(
+  test.each(sampleEverySecond(cases))(
     'recovers a release with $form killed at $write in $stage (write lost: $isLost) by $by',
     ({ form, stage, write, isLost, recover }) =>
       inWholeReleaseShop(form, async (shop) => {

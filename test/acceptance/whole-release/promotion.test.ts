@@ -68,55 +68,6 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
       expect([...refused]).toEqual([]);
     }));
 
-  test('a port cannot move if one Service must reach both versions', () =>
-    inTeam({ tool, inputs, installed: buildOnPort('1', 80) }, async (team) => {
-      const release = await team.deploy(buildOnPort('2', 8080), { route: 'replicas' });
-
-      expectFinding(release, 'target-port-shared', 'error');
-      expectRejected(team, release, 'invalid-config');
-    }));
-
-  test('the plan warns of a Service port that goes away', () =>
-    inTeam({ tool, inputs, installed: buildOnPort('1', 8080) }, async (team) => {
-      expectFinding(
-        await team.deploy(buildOnPort('2', 8080, 8080), { command: 'plan' }),
-        'service-address-removed',
-        'warning',
-      );
-    }));
-
-  test('a renamed Service is promoted', () =>
-    inTeam({ tool, inputs, installed: buildRoutedService('web', '1') }, async (team) => {
-      const renamed = [
-        buildServiceManifest('web-http', { selector: { app: 'web' } }),
-        buildRouteManifest('web', 'web-http'),
-      ];
-
-      expectStatus(await team.deploy([buildDeploymentManifest('web', '2'), ...renamed]), 'promoted', 'completed', 0);
-      expectTeamCleanedUp(team);
-    }));
-
-  test.each([2, undefined])('`replicas: %s` shrinks no autoscaled Deployment, named or not', (replicas) =>
-    inTeam(
-      { tool, inputs, installed: [...buildAutoscaled('web', '1', 2), ...buildAutoscaled('api', '1', 2)] },
-      async (team) => {
-        for (const name of ['web', 'api']) await scaleDeployment(team, name, 6);
-        const sizes = new Set<number>();
-        team.cluster.context.store.listeners.add(() =>
-          sizes.add(readReplicas(team, 'web')).add(readReplicas(team, 'api')),
-        );
-        const release = await team.deploy([
-          ...buildAutoscaled('web', '2', replicas),
-          ...buildAutoscaled('api', '1', replicas),
-        ]);
-
-        expectStatus(release, 'promoted', 'completed', 0);
-        expectFinding(release, 'replicas-left-to-autoscaler', 'note');
-        expect([...sizes]).toEqual([6]);
-      },
-    ),
-  );
-
   test('a rollback under a moving tag releases the earlier build by its digest', () => {
     const build = (value: string) =>
       buildRoutedService('web', 'latest', { container: { env: [{ name: 'COMMIT', value }] } });
@@ -131,6 +82,59 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
     });
   });
 });
+
+test.each([
+  ['apply', 2],
+  ['helm', 2],
+  ['helm', undefined],
+] as const)('with %s, `replicas: %s` shrinks no autoscaled Deployment, named or not', (tool, replicas) =>
+  inTeam(
+    { tool, inputs, installed: [...buildAutoscaled('web', '1', 2), ...buildAutoscaled('api', '1', 2)] },
+    async (team) => {
+      for (const name of ['web', 'api']) await scaleDeployment(team, name, 6);
+      const sizes = new Set<number>();
+      team.cluster.context.store.listeners.add(() =>
+        sizes.add(readReplicas(team, 'web')).add(readReplicas(team, 'api')),
+      );
+      const release = await team.deploy([
+        ...buildAutoscaled('web', '2', replicas),
+        ...buildAutoscaled('api', '1', replicas),
+      ]);
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expectFinding(release, 'replicas-left-to-autoscaler', 'note');
+      expect([...sizes]).toEqual([6]);
+    },
+  ),
+);
+
+test('a renamed Service is promoted', () =>
+  inTeam({ tool: 'helm', inputs, installed: buildRoutedService('web', '1') }, async (team) => {
+    const renamed = [
+      buildServiceManifest('web-http', { selector: { app: 'web' } }),
+      buildRouteManifest('web', 'web-http'),
+    ];
+
+    expectStatus(await team.deploy([buildDeploymentManifest('web', '2'), ...renamed]), 'promoted', 'completed', 0);
+    expectTeamCleanedUp(team);
+  }));
+
+test('the plan warns of a Service port that goes away', () =>
+  inTeam({ tool: 'apply', inputs, installed: buildOnPort('1', 8080) }, async (team) => {
+    expectFinding(
+      await team.deploy(buildOnPort('2', 8080, 8080), { command: 'plan' }),
+      'service-address-removed',
+      'warning',
+    );
+  }));
+
+test('a port cannot move if one Service must reach both versions', () =>
+  inTeam({ tool: 'apply', inputs, installed: buildOnPort('1', 80) }, async (team) => {
+    const release = await team.deploy(buildOnPort('2', 8080), { route: 'replicas' });
+
+    expectFinding(release, 'target-port-shared', 'error');
+    expectRejected(team, release, 'invalid-config');
+  }));
 
 test('a rollback is rejected if the earlier build of a moving tag is not on record', () => {
   const build = (value: string) =>

@@ -11,7 +11,6 @@ import {
 import { NEW_DATA_OBJECTS } from '../../sandbox/released-app.ts';
 import { waitMs } from '../harness/lifecycle.ts';
 import { buildBinding, buildRole, buildRules, RBAC, readRules } from '../harness/roles.ts';
-import { expectStatus } from '../harness/rollout-control.ts';
 import { editObject, inTeam, listObjectNames, TEAM_TOOLS, type Team } from '../harness/team.ts';
 
 const NETWORKING = 'networking.k8s.io/v1';
@@ -50,9 +49,32 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
       expect(result.warnings.join()).toContain('Secret db, PersistentVolumeClaim uploads');
     });
   });
+});
 
-  test('keeps a new service that another workload has begun to use, unless it runs the rejected version', () =>
-    inTeam({ tool, inputs: { deployment: 'web, api' }, installed: buildRoutedService('web', '1') }, async (team) => {
+test.each([
+  ['1-hotfix', ['configmaps'], false],
+  ['2', ['secrets', 'configmaps'], true],
+])('after `kubectl set image` to %s during the canary, the Role allows %j', (tag, resources, isListed) => {
+  const installed = [...buildRoutedService('web', '1'), buildRole('web', ['configmaps'])];
+  return inTeam({ tool: 'helm', inputs: WEB, installed }, async (team) => {
+    await team.deploy([...buildRoutedService('web', '2'), buildRole('web', ['configmaps', 'secrets'])], PAUSED);
+    editObject(team, team.object('Deployment', 'web'), (web) => {
+      for (const container of viewSpec<WorkloadSpec>(web).template.spec.containers)
+        Object.assign(container, { image: `registry.example/web:${tag}` });
+    });
+    await waitMs(5_000);
+
+    const { result } = await abort(team);
+
+    expect(readRules(team, 'web')).toEqual(buildRules(...resources));
+    expect(result.warnings.join().includes('Role shop/web')).toBe(isListed);
+  });
+});
+
+test('keeps a new service that another workload has begun to use, unless it runs the rejected version', () =>
+  inTeam(
+    { tool: 'apply', inputs: { deployment: 'web, api' }, installed: buildRoutedService('web', '1') },
+    async (team) => {
       const services = ['api', 'redis'].flatMap((name) => [
         buildDeploymentManifest(name, '2'),
         buildServiceManifest(name),
@@ -65,55 +87,8 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
 
       expect(listObjectNames(team, 'apps/v1', 'Deployment')).toEqual(['redis', 'reports', 'web']);
       expect(result.warnings.join()).toContain('Deployment redis');
-    }));
-
-  test.each([
-    ['1-hotfix', ['configmaps'], false],
-    ['2', ['secrets', 'configmaps'], true],
-  ])('after `kubectl set image` to %s during the canary, the Role allows %j', (tag, resources, isListed) => {
-    const installed = [...buildRoutedService('web', '1'), buildRole('web', ['configmaps'])];
-    return inTeam({ tool, inputs: WEB, installed }, async (team) => {
-      await team.deploy([...buildRoutedService('web', '2'), buildRole('web', ['configmaps', 'secrets'])], PAUSED);
-      editObject(team, team.object('Deployment', 'web'), (web) => {
-        for (const container of viewSpec<WorkloadSpec>(web).template.spec.containers)
-          Object.assign(container, { image: `registry.example/web:${tag}` });
-      });
-      await waitMs(5_000);
-
-      const { result } = await abort(team);
-
-      expect(readRules(team, 'web')).toEqual(buildRules(...resources));
-      expect(result.warnings.join().includes('Role shop/web')).toBe(isListed);
-    });
-  });
-});
-
-test('`prune` keeps the Secret and Service of a database that it keeps', () => {
-  const label = { labels: { part: 'shop' } };
-  const { spec } = buildDeploymentManifest('db', '17', { container: { envFrom: [{ secretRef: { name: 'db' } }] } });
-  const retention = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' }, volumeClaimTemplates: [{}] };
-  const database = [
-    buildManifest('apps/v1', 'StatefulSet', 'db', { spec: { ...(spec as object), ...retention } }, label),
-    buildManifest('v1', 'Service', 'db', { spec: buildServiceManifest('db').spec }, label),
-    ...['db', 'unused'].map((name) =>
-      buildManifest('v1', 'Secret', name, { data: { key: btoa('made-up-password') } }, label),
-    ),
-  ];
-  return inTeam(
-    { tool: 'apply', inputs: WEB, installed: [...buildRoutedService('web', '1'), ...database] },
-    async (team) => {
-      expectStatus(
-        await team.deploy(buildRoutedService('web', '2'), { prune: 'part=shop' }),
-        'promoted',
-        'completed',
-        0,
-      );
-
-      expect(listObjectNames(team, 'v1', 'Service')).toEqual(['db', 'web']);
-      expect(listObjectNames(team, 'v1', 'Secret').filter((name) => !name.includes('rollback'))).toEqual(['db']);
     },
-  );
-});
+  ));
 
 test('a sweep that cannot undo an interrupted `helm upgrade` names the objects that may be changed', () => {
   const buildApp = (tag: string) => [buildConfigMapManifest('state', { tag }), ...buildRoutedService('web', tag)];

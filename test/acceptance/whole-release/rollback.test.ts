@@ -7,7 +7,7 @@ import { expectFinding } from '../harness/findings.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
 import { GOOD_IMAGE } from '../harness/shop.ts';
 import { inTeam } from '../harness/team.ts';
-import { inWholeReleaseShop, readSettingsVersion, type WholeReleaseShop } from '../harness/whole-release-shop.ts';
+import { inWholeReleaseShop, type WholeReleaseShop } from '../harness/whole-release-shop.ts';
 
 const rollBack = (shop: WholeReleaseShop) => shop.release({ command: 'rollback', image: '' });
 
@@ -38,30 +38,17 @@ test("`prune` keeps the previous version's config for a rollback, until the next
     expect(listGeneratedConfig(shop)).toEqual(['settings-b', 'settings-d']);
   }));
 
-const deployThenChangeOnly = async (shop: WholeReleaseShop, kind: string, data: Record<string, string>) => {
-  shop.app.edit = (objects) => objects;
-  await shop.deploy(GOOD_IMAGE);
-  shop.app.edit = (objects) => objects.map((object) => (object.kind === kind ? { ...object, data } : object));
-  expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
-};
-
-test('rolls back a release that changed only a Secret, with a canary', () =>
+test('rolls back a release that changed only a Secret, with a canary and without a warning about stable', () =>
   inWholeReleaseShop('apply', async (shop) => {
-    await deployThenChangeOnly(shop, 'Secret', { KEY: btoa('a-rotated-key') });
+    await shop.deploy(GOOD_IMAGE);
+    const data = { KEY: btoa('a-rotated-key') };
+    shop.app.edit = (objects) => objects.map((object) => (object.kind === 'Secret' ? { ...object, data } : object));
+    expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
     const rollback = await rollBack(shop);
 
     expectStatus(rollback, 'promoted', 'completed', 0);
     expect(rollback.result.steps).not.toEqual([]);
     expect(shop.cluster.get('v1', 'Secret', 'shop', 'mail')?.['data']).toEqual({ KEY: btoa(`${MAIL_KEY}1.4.2`) });
-  }));
-
-test('rolls back a release that changed only a ConfigMap, without a warning about stable', () =>
-  inWholeReleaseShop('apply', async (shop) => {
-    await deployThenChangeOnly(shop, 'ConfigMap', { VERSION: 'other' });
-    const rollback = await rollBack(shop);
-
-    expectStatus(rollback, 'promoted', 'completed', 0);
-    expect(readSettingsVersion(shop)).toBe('1.4.2');
     expect(rollback.result.warnings.join()).not.toContain('Deployment checkout');
     expect(rollback.result.findings.map(({ rule }) => rule)).not.toContain('rollback-changes-config');
   }));

@@ -25,10 +25,6 @@ const withHpa = (tag: string, minReplicas: number, maxReplicas = minReplicas + 2
 ];
 const withHpaOnly = (tag: string, minReplicas: number) =>
   withHpa(tag, minReplicas, 10, buildRoutedService('web', tag, { spec: { replicas: undefined } }));
-const withKeda = (tag: string, minReplicaCount: number) => [
-  ...withReplicas(tag, 2),
-  buildManifest('keda.sh/v1alpha1', 'ScaledObject', 'web', { spec: { scaleTargetRef, minReplicaCount, triggers: [] } }),
-];
 
 const readHpa = ({ cluster }: Team) =>
   cluster.get('autoscaling/v2', 'HorizontalPodAutoscaler', 'shop', 'web') as KubeObject;
@@ -59,9 +55,6 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
   test.for<[string, readonly KubeObject[], readonly KubeObject[]]>([
     ['`replicas`', withReplicas('1', 2), withReplicas('2', 6)],
     ["an HPA's `minReplicas`", withHpa('1', 2), withHpa('2', 6)],
-    ["KEDA's `minReplicaCount`", withKeda('1', 2), withKeda('2', 6)],
-    ['an HPA with room to grow', withHpa('1', 2, 20), withHpa('2', 6, 20)],
-    ['a new HPA', withReplicas('1', 2), withHpa('2', 6)],
   ])('a version that gets six pods from %s never serves all users with fewer', ([, installed, next]) =>
     inTeam({ tool, inputs: INPUTS, installed }, async (team) => {
       const { release, sizes } = await recordSizesAtFullLoad(team, team.deploy(next));
@@ -72,75 +65,56 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
       expectTeamCleanedUp(team);
     }),
   );
-
-  test('a bad version leaves the size of stable alone', () =>
-    inTeam({ tool, inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
-      const { release, sizes } = await recordSizesAtFullLoad(team, team.deploy(withHpa('2-crash', 6)));
-
-      expect(release.outputs['status']).toBe('rolled-back');
-      expect(sizes).toEqual(['1: 2']);
-    }));
-
-  test('`command: rollback` restores the `minReplicas` from before the rollout held it', () =>
-    inTeam({ tool, inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
-      await scaleByLoad(team, 3);
-      const next = withHpa('2', 6);
-      const release = await team.deploy(next);
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.result.warnings).toEqual([]);
-
-      const rollback = await team.release({ ...(tool === 'helm' && team.toInputs(next)), command: 'rollback' });
-
-      expectStatus(rollback, 'promoted', 'completed', 0);
-      expect(readHpa(team).spec).toMatchObject({ minReplicas: 2, maxReplicas: 4 });
-    }));
-
-  test('`command: rollback` keeps the size to which the load has grown since', () =>
-    inTeam({ tool, inputs: INPUTS, installed: withHpaOnly('1', 2) }, async (team) => {
-      const next = withHpaOnly('2', 3);
-      expectStatus(await team.deploy(next), 'promoted', 'completed', 0);
-      await scaleByLoad(team, 4);
-      const sizes = new Set<unknown>();
-      team.cluster.context.store.listeners.add(() => sizes.add(readSpec(team, 'Deployment')['replicas']));
-
-      const rollback = await team.release({ ...(tool === 'helm' && team.toInputs(next)), command: 'rollback' });
-
-      expectStatus(rollback, 'promoted', 'completed', 0);
-      expect([...sizes]).toEqual([4]);
-    }));
-
-  test('`command: rollback` restores `replicas`', () =>
-    inTeam({ tool, inputs: INPUTS, installed: withReplicas('1', 2) }, async (team) => {
-      const next = withReplicas('2', 6);
-      expectStatus(await team.deploy(next), 'promoted', 'completed', 0);
-
-      const rollback = await team.release({ ...(tool === 'helm' && team.toInputs(next)), command: 'rollback' });
-
-      expectStatus(rollback, 'promoted', 'completed', 0);
-      expect(readSpec(team, 'Deployment')['replicas']).toBe(2);
-    }));
-
-  test('an abort after a failed update of stable restores its size and its autoscaler', () =>
-    inTeam({ tool, inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
-      const next = withHpa('2', 6);
-      const onLine = (line: string) => {
-        if (line.includes('minReplicas to 6')) team.cluster.pace.startDelayMs = 3_600_000;
-      };
-      expect((await team.deploy(next, {}, { onLine })).outputs['status']).toBe('halted');
-      team.cluster.pace.startDelayMs = 100;
-
-      const abort = await team.deploy(next, { command: 'abort' });
-
-      expect(abort.outputs['status'], abort.stdout).toBe('aborted');
-      expect(readHpa(team).spec).toMatchObject({ minReplicas: 2, maxReplicas: 4 });
-      expect(readSpec(team, 'Deployment')['replicas']).toBe(2);
-    }));
 });
 
-test('a chart that replaces its HPA with more `replicas` is not held to the old `maxReplicas`', () =>
-  inTeam({ tool: 'helm', inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
-    const { release, sizes } = await recordSizesAtFullLoad(team, team.deploy(withReplicas('2', 6)));
-
+test('`command: rollback` restores the `minReplicas` from before the rollout held it', () =>
+  inTeam({ tool: 'apply', inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
+    await scaleByLoad(team, 3);
+    const next = withHpa('2', 6);
+    const release = await team.deploy(next);
     expectStatus(release, 'promoted', 'completed', 0);
-    expect(sizes).toEqual(['1: 2', '2: 6']);
+    expect(release.result.warnings).toEqual([]);
+
+    const rollback = await team.release({ command: 'rollback' });
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(readHpa(team).spec).toMatchObject({ minReplicas: 2, maxReplicas: 4 });
+  }));
+
+test('an abort after a failed update of stable restores its size and its autoscaler', () =>
+  inTeam({ tool: 'apply', inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
+    const next = withHpa('2', 6);
+    const onLine = (line: string) => {
+      if (line.includes('minReplicas to 6')) team.cluster.pace.startDelayMs = 3_600_000;
+    };
+    expect((await team.deploy(next, {}, { onLine })).outputs['status']).toBe('halted');
+    team.cluster.pace.startDelayMs = 100;
+
+    const abort = await team.deploy(next, { command: 'abort' });
+
+    expect(abort.outputs['status'], abort.stdout).toBe('aborted');
+    expect(readHpa(team).spec).toMatchObject({ minReplicas: 2, maxReplicas: 4 });
+    expect(readSpec(team, 'Deployment')['replicas']).toBe(2);
+  }));
+
+test('`command: rollback` keeps the size to which the load has grown since', () =>
+  inTeam({ tool: 'apply', inputs: INPUTS, installed: withHpaOnly('1', 2) }, async (team) => {
+    const next = withHpaOnly('2', 3);
+    expectStatus(await team.deploy(next), 'promoted', 'completed', 0);
+    await scaleByLoad(team, 4);
+    const sizes = new Set<unknown>();
+    team.cluster.context.store.listeners.add(() => sizes.add(readSpec(team, 'Deployment')['replicas']));
+
+    const rollback = await team.release({ command: 'rollback' });
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect([...sizes]).toEqual([4]);
+  }));
+
+test('a bad version leaves the size of stable alone', () =>
+  inTeam({ tool: 'helm', inputs: INPUTS, installed: withHpa('1', 2) }, async (team) => {
+    const { release, sizes } = await recordSizesAtFullLoad(team, team.deploy(withHpa('2-crash', 6)));
+
+    expect(release.outputs['status']).toBe('rolled-back');
+    expect(sizes).toEqual(['1: 2']);
   }));

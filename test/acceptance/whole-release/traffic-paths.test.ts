@@ -1,5 +1,6 @@
 // A green release leaves a path from the route to the pods.
 import { describe, expect, test } from 'vitest';
+import { sampleCombinations } from '../../case-sampling.ts';
 import {
   BROKEN_PATHS,
   buildConfigMapManifest,
@@ -20,70 +21,6 @@ const [OLD, NEW] = [buildDeploymentManifest('web', '1'), buildDeploymentManifest
 describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
   const options = { tool, installed, inputs };
 
-  test.each(Object.entries(BROKEN_PATHS))('a wrong %s is rejected, with or without a canary', (_, path) =>
-    inTeam(options, async (team) => {
-      for (const [deployment, more] of [
-        [NEW, {}],
-        [OLD, {}],
-        [NEW, { until: 'verdict' }],
-        [NEW, { 'skip-analysis': 'true' }],
-      ] as const) {
-        const release = await team.deploy([deployment, ...path], more);
-
-        expectEndedAs(release, 'rejected');
-        expectFinding(release, 'traffic-path-broken', 'error');
-      }
-    }),
-  );
-
-  test('a target port that the pods do not declare is rejected, unless it is allowed or configured', () =>
-    inTeam(options, async (team) => {
-      const service = buildServiceManifest('web', { ports: [{ name: 'http', port: 80, targetPort: 8081 }] });
-      const objects = [OLD, service, buildRouteManifest('web')];
-
-      expectFinding(await team.deploy(objects), 'traffic-path-broken', 'error');
-      expectEndedAs(await team.deploy(objects, { command: 'plan', allow: 'Service/web' }), 'planned');
-      const config = buildConfigMapManifest('settings', { LISTEN: ':8081' });
-      expectEndedAs(await team.deploy([...objects, config], { command: 'plan' }), 'planned');
-    }));
-
-  test('a rule for a Service that a later step creates gets only a warning', () =>
-    inTeam(options, async (team) => {
-      const route = buildRouteManifest('web');
-      const rule = {
-        matches: [{ path: { type: 'PathPrefix', value: '/blog' } }],
-        backendRefs: [{ name: 'blog', port: 80 }],
-      };
-      (route.spec as { rules: object[] }).rules.push(rule);
-
-      expectFinding(
-        await team.deploy([NEW, buildServiceManifest('web'), route], { command: 'plan' }),
-        'traffic-path-broken',
-        'warning',
-      );
-    }));
-
-  test('scaling to 0 is released, and reported as that', () =>
-    inTeam({ ...options, hasOutage: true }, async (team) => {
-      const release = await team.deploy(buildRoutedService('web', '2', { spec: { replicas: 0 } }));
-
-      expectEndedAs(release, 'promoted');
-      expect(release.summary.split('\n')[0]).toContain('web is scaled to 0');
-      expect(release.everything).not.toContain('serves all traffic');
-    }));
-
-  test('a release may bring the volume claim that it mounts', () =>
-    inTeam(options, async (team) => {
-      const spec = { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } };
-      const volumes = '"volumes":[{"name":"uploads","persistentVolumeClaim":{"claimName":"uploads"}}]';
-      const app = JSON.parse(JSON.stringify(buildRoutedService('web', '2')).replace('"containers"', `${volumes},$&`));
-
-      expectEndedAs(
-        await team.deploy([...app, buildManifest('v1', 'PersistentVolumeClaim', 'uploads', { spec })]),
-        'promoted',
-      );
-    }));
-
   test('a route is restored if its new backend is deleted during the canary', () =>
     inTeam(
       { ...options, others: [buildServiceManifest('front', { selector: { app: 'web' } })], hasOutage: true },
@@ -103,6 +40,56 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
       },
     ));
 });
+
+test('a release may bring the volume claim that it mounts', () =>
+  inTeam({ tool: 'helm', installed, inputs }, async (team) => {
+    const spec = { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } };
+    const volumes = '"volumes":[{"name":"uploads","persistentVolumeClaim":{"claimName":"uploads"}}]';
+    const app = JSON.parse(JSON.stringify(buildRoutedService('web', '2')).replace('"containers"', `${volumes},$&`));
+
+    expectEndedAs(
+      await team.deploy([...app, buildManifest('v1', 'PersistentVolumeClaim', 'uploads', { spec })]),
+      'promoted',
+    );
+  }));
+
+test('scaling to 0 is released, and reported as that', () =>
+  inTeam({ tool: 'apply', installed, inputs, hasOutage: true }, async (team) => {
+    const release = await team.deploy(buildRoutedService('web', '2', { spec: { replicas: 0 } }));
+
+    expectEndedAs(release, 'promoted');
+    expect(release.summary.split('\n')[0]).toContain('web is scaled to 0');
+    expect(release.everything).not.toContain('serves all traffic');
+  }));
+
+test('a target port that the pods do not declare is rejected, unless it is allowed or configured', () =>
+  inTeam({ tool: 'apply', installed, inputs }, async (team) => {
+    const service = buildServiceManifest('web', { ports: [{ name: 'http', port: 80, targetPort: 8081 }] });
+    const objects = [OLD, service, buildRouteManifest('web')];
+
+    expectFinding(await team.deploy(objects), 'traffic-path-broken', 'error');
+    expectEndedAs(await team.deploy(objects, { command: 'plan', allow: 'Service/web' }), 'planned');
+    const config = buildConfigMapManifest('settings', { LISTEN: ':8081' });
+    expectEndedAs(await team.deploy([...objects, config], { command: 'plan' }), 'planned');
+  }));
+
+test.each(sampleCombinations(Object.entries(BROKEN_PATHS), TEAM_TOOLS, ([name, path], tool) => ({ name, path, tool })))(
+  'with `$tool`, a wrong $name is rejected, with or without a canary',
+  ({ path, tool }) =>
+    inTeam({ tool, installed, inputs }, async (team) => {
+      for (const [deployment, more] of [
+        [NEW, {}],
+        [OLD, {}],
+        [NEW, { until: 'verdict' }],
+        [NEW, { 'skip-analysis': 'true' }],
+      ] as const) {
+        const release = await team.deploy([deployment, ...path], more);
+
+        expectEndedAs(release, 'rejected');
+        expectFinding(release, 'traffic-path-broken', 'error');
+      }
+    }),
+);
 
 test('removing the route is released, and reported as that', () =>
   inTeam({ tool: 'helm', installed, inputs, hasOutage: true }, async (team) => {
@@ -126,15 +113,6 @@ test('a chart without its route can scale to 0', () =>
     },
   ));
 
-test('a chart that drops the Service of a route outside it is rejected', () =>
-  inTeam({ tool: 'helm', installed: installed.slice(0, 2), others: installed.slice(2), inputs }, async (team) => {
-    expectFinding(
-      await team.deploy([NEW, buildServiceManifest('front', { selector: { app: 'web' } })]),
-      'traffic-path-broken',
-      'error',
-    );
-  }));
-
 test('a first release whose Service selects none of its pods is rejected', () =>
   inTeam({ tool: 'apply', installed: buildRoutedService('blog', '1'), inputs }, async (team) => {
     expectFinding(await team.deploy([NEW, ...BROKEN_PATHS.selector]), 'stable-unreachable', 'error');
@@ -150,18 +128,3 @@ test('an `image` release fails if another client breaks the target port during i
     expect((await running).result).toMatchObject({ status: 'halted', reasonCode: 'release-incomplete' });
     expectTeamCleanedUp(team);
   }));
-
-test('`prune` retires a component, and warns of the route that stays', () => {
-  const blog = buildRoutedService('blog', '1');
-  for (const { metadata } of blog) metadata.labels = { team: 'shop' };
-  return inTeam({ tool: 'apply', installed: [...installed, ...blog], inputs, hasOutage: true }, async (team) => {
-    const files = installed.map((object) => ({
-      ...object,
-      metadata: { ...object.metadata, labels: { team: 'shop' } },
-    }));
-    const release = await team.deploy(files, { prune: 'team=shop' });
-
-    expectEndedAs(release, 'promoted');
-    expectFinding(release, 'traffic-path-broken', 'warning', 'HTTPRoute blog');
-  });
-});

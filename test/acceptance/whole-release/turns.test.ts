@@ -8,18 +8,6 @@ import { expectWholeReleaseCleanedUp, inWholeReleaseShop } from '../harness/whol
 const WORKER_INPUTS = { deployment: 'worker', route: 'replicas', weights: '50' };
 
 describe.concurrent.each(['apply', 'helm'] as const)('two runs for the same whole release with %s', (mode) => {
-  test('two runs of one whole release take turns if one starts during the other', () =>
-    inWholeReleaseShop(mode, async (shop) => {
-      const first = shop.deploy(GOOD_IMAGE, { interval: '2m' });
-      await shop.until('the first rollout', () => readSavedState(shop)?.phase === 'progressing');
-      const second = await shop.deploy(GOOD_IMAGE, WORKER_INPUTS);
-
-      expectStatus(await first, 'promoted', 'completed', 0);
-      expect([second.code, second.result.steps]).toEqual([0, []]);
-      expect(shop.app.migrations).toEqual([GOOD_IMAGE]);
-      expectWholeReleaseCleanedUp(shop);
-    }));
-
   test('two runs of one whole release take turns if they start at the same moment', () =>
     inWholeReleaseShop(mode, async (shop) => {
       // If the worker's run goes first, it releases checkout too.
@@ -40,6 +28,18 @@ describe.concurrent.each(['apply', 'helm'] as const)('two runs for the same whol
       expect(shop.versions()).toEqual(['1.4.1', '1.4.1', '1.4.1']);
     }));
 });
+
+test('two runs of one whole release take turns if one starts during the other', () =>
+  inWholeReleaseShop('apply', async (shop) => {
+    const first = shop.deploy(GOOD_IMAGE, { interval: '2m' });
+    await shop.until('the first rollout', () => readSavedState(shop)?.phase === 'progressing');
+    const second = await shop.deploy(GOOD_IMAGE, WORKER_INPUTS);
+
+    expectStatus(await first, 'promoted', 'completed', 0);
+    expect([second.code, second.result.steps]).toEqual([0, []]);
+    expect(shop.app.migrations).toEqual([GOOD_IMAGE]);
+    expectWholeReleaseCleanedUp(shop);
+  }));
 
 test('the lock of a run that died before saving its state does not block the other Deployment forever', () =>
   inWholeReleaseShop('apply', async (shop) => {

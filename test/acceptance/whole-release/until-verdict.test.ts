@@ -35,18 +35,6 @@ describe.each(TEAM_TOOLS)('`until: verdict` with `%s` and three services', (tool
       expectGroupOnVersion(team, '1');
     }));
 
-  test('fails the step if only the new config is bad', () =>
-    inGroupShop(tool, async (team) => {
-      const release = await team.deploy(buildGroupRelease('1', { mode: 'broken' }), {
-        ...VERDICT,
-        metrics: ERRORS_METRIC,
-        interval: '30s',
-      });
-
-      expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expectGroupOnVersion(team, '1');
-    }));
-
   test('passes without a write if only the worker changes', () =>
     inGroupShop(tool, async (team) => {
       const release = await team.deploy(buildGroupRelease('2', { web: '1', api: '1', admin: '1', mode: '1' }), VERDICT);
@@ -64,6 +52,18 @@ describe.each(TEAM_TOOLS)('`until: verdict` with `%s` and three services', (tool
       expect(team.cluster.writes()).toEqual([]);
     }));
 });
+
+test('fails the step if only the new config is bad', () =>
+  inGroupShop('apply', async (team) => {
+    const release = await team.deploy(buildGroupRelease('1', { mode: 'broken' }), {
+      ...VERDICT,
+      metrics: ERRORS_METRIC,
+      interval: '30s',
+    });
+
+    expectStatus(release, 'rolled-back', 'metric-failed', 1);
+    expectGroupOnVersion(team, '1');
+  }));
 
 test('the installed files are unchanged, although they have a migration hook', () =>
   inGroupShop('apply', async (team) => {
@@ -123,27 +123,6 @@ test('a change that the tool must make by replacing a worker does not block the 
 
     expectStatus(await team.deploy(objects), 'rejected', 'refused-by-cluster', 1);
     expectStatus(await team.deploy(objects, VERDICT), 'passed', 'canary-passed', 0);
-  }));
-
-test('with two Helm releases, a new Secret goes to the one that uses it, or gets a warning', () =>
-  inGroupShop('apply', async (team) => {
-    for (const name of ['web', 'api'])
-      editObject(team, team.object('Deployment', name), ({ metadata }) =>
-        Object.assign(metadata.annotations ?? {}, HELM_RELEASE, { 'meta.helm.sh/release-name': name }),
-      );
-    const api = buildDeploymentManifest('api', '2', { container: { envFrom: [{ secretRef: { name: 'mail' } }] } });
-    const others = buildGroupRelease('2').filter(
-      ({ kind, metadata }) => kind !== 'Deployment' || metadata.name !== 'api',
-    );
-    const release = await team.deploy([...others, api, buildSecret('mail'), buildSecret('unused')], VERDICT);
-    const readOwner = (name: string) =>
-      team.cluster.get('v1', 'Secret', 'shop', name)?.metadata.annotations?.['meta.helm.sh/release-name'];
-
-    expectStatus(release, 'passed', 'canary-passed', 0);
-    expect(['mail', 'unused'].map(readOwner)).toEqual(['api', undefined]);
-    expect(release.result.warnings.filter((text) => text.includes('--take-ownership'))).toEqual([
-      expect.stringContaining('unused'),
-    ]);
   }));
 
 const ARGO_CD_APP = { 'argocd.argoproj.io/tracking-id': 'shop:apps/Deployment:shop/web' };

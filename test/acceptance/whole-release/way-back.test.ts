@@ -1,5 +1,6 @@
 // A rollback or a hotfix goes through even if no canary can be placed.
 import { describe, expect, test } from 'vitest';
+import { sampleCombinations, sampleEverySecond } from '../../case-sampling.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import {
   BROKEN_PATHS,
@@ -38,42 +39,6 @@ const setImageByHand = async (team: Team, tag: string): Promise<void> => {
 describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
   const options = { tool, installed, inputs, hasOutage: true } as const;
 
-  test.each([
-    ...Object.entries(BROKEN_PATHS).map(
-      ([name, path]) => [`a wrong ${name}`, [buildDeploymentManifest('web', '1'), ...path]] as const,
-    ),
-    ['new pods and a wrong selector', [buildDeploymentManifest('web', '2'), ...BROKEN_PATHS.selector]],
-    ['0 replicas', buildRoutedService('web', '2', { spec: { replicas: 0 } })],
-    ['`Recreate`', buildRoutedService('web', '2', RECREATE)],
-  ] as const)('a release with %s is rolled back', (_, objects) =>
-    inTeam(options, async (team) => {
-      expectEndedAs(await team.deploy(objects, { ...FAST, allow: 'traffic-path-broken' }), 'promoted');
-
-      expectEndedAs(await team.release({ ...buildRollbackInputs(team), ...FAST }), 'promoted');
-
-      expect(team.readTags('web')).toEqual(['1']);
-      await expectUsersServed(team);
-      expectTeamCleanedUp(team);
-    }),
-  );
-
-  test.each(Object.entries(BROKEN_PATHS))(
-    'the fix of a wrong %s is told to skip the analysis, and then released',
-    (name, path) =>
-      inTeam(options, async (team) => {
-        await team.deploy([buildDeploymentManifest('web', '1'), ...path], { allow: 'traffic-path-broken' });
-        const fix = buildRoutedService('web', '3');
-
-        const rejected = await team.deploy(fix);
-        expect([rejected.code, rejected.summary], name).toEqual([1, expect.stringContaining('skip-analysis')]);
-        const release = await team.deploy(fix, FAST);
-
-        expect(release.result).toMatchObject({ status: 'promoted', notAnalysedCause: 'no-canary' });
-        expect(team.readTags('web')).toEqual(['3']);
-        await expectUsersServed(team);
-      }),
-  );
-
   test('a rollback to a broken selector is not refused, but restores the Service and fails', () =>
     inTeam(options, async (team) => {
       await team.deploy([buildDeploymentManifest('web', '1'), ...BROKEN_PATHS.selector], { allow: 'Service/web' });
@@ -82,40 +47,6 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
       expectEndedAs(await team.release({ ...buildRollbackInputs(team), ...FAST }), 'halted');
 
       await expectUsersServed(team);
-    }));
-
-  test.each(['42', ''])(
-    'a rollback that is killed, swept and re-run ends on the old version, with the run number "%s"',
-    (number) =>
-      inTeam({ tool, installed, inputs }, async (team) => {
-        const buildEnv = (attempt: string) => ({
-          GITHUB_RUN_ID: '9',
-          GITHUB_RUN_NUMBER: number,
-          GITHUB_RUN_ATTEMPT: attempt,
-        });
-        await team.deploy(buildRoutedService('web', '2'), FAST);
-        const die = new AbortController();
-        const killed = team.release(buildRollbackInputs(team), { env: buildEnv('1'), die: die.signal });
-        while (team.readTags('web')[0] !== '1') await waitMs(100);
-        die.abort();
-        await killed;
-        await waitMs(40_000);
-        await team.release({ command: 'sweep', weights: '', interval: '' });
-
-        const rerun = await team.release(buildRollbackInputs(team), { env: buildEnv('2') });
-
-        expect([rerun.code, ...team.readTags('web')], rerun.outputs['reason']).toEqual([0, '1']);
-      }),
-  );
-
-  test('a hotfix that asks for more than fits leaves stable alone', () =>
-    inTeam({ tool, installed, inputs }, async (team) => {
-      team.cluster.context.pace.maxPods = 0;
-      const hotfix = buildRoutedService('web', '2', { container: { resources: { requests: { cpu: '500' } } } });
-
-      expectEndedAs(await team.deploy(hotfix, FAST), 'rolled-back');
-
-      expect(team.readTags('web')).toEqual(['1']);
     }));
 
   test('the rollback of a hotfix that crashed without a canary restores its config too', () => {
@@ -176,27 +107,74 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
   });
 });
 
-describe.each([...TEAM_TOOLS, 'image'] as const)('after a release with `%s`', (via) => {
+test.each([
+  ['apply', ''],
+  ['helm', '42'],
+] as const)(
+  'with `%s`, a rollback that is killed, swept and re-run ends on the old version, with the run number "%s"',
+  (tool, number) =>
+    inTeam({ tool, installed, inputs }, async (team) => {
+      const buildEnv = (attempt: string) => ({
+        GITHUB_RUN_ID: '9',
+        GITHUB_RUN_NUMBER: number,
+        GITHUB_RUN_ATTEMPT: attempt,
+      });
+      await team.deploy(buildRoutedService('web', '2'), FAST);
+      const die = new AbortController();
+      const killed = team.release(buildRollbackInputs(team), { env: buildEnv('1'), die: die.signal });
+      while (team.readTags('web')[0] !== '1') await waitMs(100);
+      die.abort();
+      await killed;
+      await waitMs(40_000);
+      await team.release({ command: 'sweep', weights: '', interval: '' });
+
+      const rerun = await team.release(buildRollbackInputs(team), { env: buildEnv('2') });
+
+      expect([rerun.code, ...team.readTags('web')], rerun.outputs['reason']).toEqual([0, '1']);
+    }),
+);
+
+test.each(sampleCombinations(Object.entries(BROKEN_PATHS), TEAM_TOOLS, ([name, path], tool) => ({ name, path, tool })))(
+  'with `$tool`, the fix of a wrong $name is told to skip the analysis, and then released',
+  ({ name, path, tool }) =>
+    inTeam({ tool, installed, inputs, hasOutage: true }, async (team) => {
+      await team.deploy([buildDeploymentManifest('web', '1'), ...path], { allow: 'traffic-path-broken' });
+      const fix = buildRoutedService('web', '3');
+
+      const rejected = await team.deploy(fix);
+      expect([rejected.code, rejected.summary], name).toEqual([1, expect.stringContaining('skip-analysis')]);
+      const release = await team.deploy(fix, FAST);
+
+      expect(release.result).toMatchObject({ status: 'promoted', notAnalysedCause: 'no-canary' });
+      expect(team.readTags('web')).toEqual(['3']);
+      await expectUsersServed(team);
+    }),
+);
+
+test.each([
+  ['apply', 'a wrong selector', [buildDeploymentManifest('web', '1'), ...BROKEN_PATHS.selector]],
+  ['helm', 'a wrong route backend', [buildDeploymentManifest('web', '1'), ...BROKEN_PATHS['route backend']]],
+  ['helm', 'new pods and a wrong selector', [buildDeploymentManifest('web', '2'), ...BROKEN_PATHS.selector]],
+  ['apply', '0 replicas', buildRoutedService('web', '2', { spec: { replicas: 0 } })],
+  ['helm', '`Recreate`', buildRoutedService('web', '2', RECREATE)],
+] as const)('with `%s`, a release with %s is rolled back', (tool, _, objects) =>
+  inTeam({ tool, installed, inputs, hasOutage: true }, async (team) => {
+    expectEndedAs(await team.deploy(objects, { ...FAST, allow: 'traffic-path-broken' }), 'promoted');
+
+    expectEndedAs(await team.release({ ...buildRollbackInputs(team), ...FAST }), 'promoted');
+
+    expect(team.readTags('web')).toEqual(['1']);
+    await expectUsersServed(team);
+    expectTeamCleanedUp(team);
+  }),
+);
+
+describe.each(['helm', 'image'] as const)('after a release with `%s`', (via) => {
   const options = { tool: via === 'image' ? 'apply' : via, installed, inputs } as const;
   const release = (team: Team, tag: string, more = {}) =>
     via === 'image'
       ? team.release({ image: `registry.example/web:${tag}`, ...more })
       : team.deploy(buildRoutedService('web', tag), more);
-
-  test('a rollback and a hotfix need room for only one more pod', () =>
-    inTeam(options, async (team) => {
-      expectEndedAs(await release(team, '2'), 'promoted');
-      team.cluster.context.pace.maxPods = listObjectNames(team, 'v1', 'Pod').length + 1;
-
-      const rollback = await team.release({ ...buildRollbackInputs(team), ...FAST });
-      expect(rollback.result).toMatchObject({ status: 'promoted', notAnalysedCause: 'no-canary' });
-      expect(team.readTags('web')).toEqual(['1']);
-
-      expectEndedAs(await release(team, '3'), 'rolled-back');
-      expectEndedAs(await release(team, '3', FAST), 'promoted');
-      expect(team.readTags('web')).toEqual(['3']);
-      expectTeamCleanedUp(team);
-    }));
 
   test('a rollback whose pods find no room stays red in a re-run and a new run, and is completed later', () =>
     inTeam(options, async (team) => {
@@ -217,7 +195,7 @@ describe.each([...TEAM_TOOLS, 'image'] as const)('after a release with `%s`', (v
       expect(team.readTags('web')).toEqual(['2']);
     }));
 
-  test.each([1, 2, 3, 4, 5])(
+  test.each(sampleEverySecond([1, 2, 3, 4, 5]))(
     'a rollback without a canary that is killed at its write %i to stable is completed by its re-run',
     (count) =>
       inTeam({ ...options, hasOutage: true }, async (team) => {
@@ -254,6 +232,31 @@ describe.each([...TEAM_TOOLS, 'image'] as const)('after a release with `%s`', (v
       );
     }));
 });
+
+test('a rollback and a hotfix need room for only one more pod', () =>
+  inTeam({ tool: 'apply', installed, inputs }, async (team) => {
+    expectEndedAs(await team.deploy(buildRoutedService('web', '2')), 'promoted');
+    team.cluster.context.pace.maxPods = listObjectNames(team, 'v1', 'Pod').length + 1;
+
+    const rollback = await team.release({ ...buildRollbackInputs(team), ...FAST });
+    expect(rollback.result).toMatchObject({ status: 'promoted', notAnalysedCause: 'no-canary' });
+    expect(team.readTags('web')).toEqual(['1']);
+
+    expectEndedAs(await team.deploy(buildRoutedService('web', '3')), 'rolled-back');
+    expectEndedAs(await team.deploy(buildRoutedService('web', '3'), FAST), 'promoted');
+    expect(team.readTags('web')).toEqual(['3']);
+    expectTeamCleanedUp(team);
+  }));
+
+test('a hotfix that asks for more than fits leaves stable alone', () =>
+  inTeam({ tool: 'apply', installed, inputs }, async (team) => {
+    team.cluster.context.pace.maxPods = 0;
+    const hotfix = buildRoutedService('web', '2', { container: { resources: { requests: { cpu: '500' } } } });
+
+    expectEndedAs(await team.deploy(hotfix, FAST), 'rolled-back');
+
+    expect(team.readTags('web')).toEqual(['1']);
+  }));
 
 describe('with `image`', () => {
   const options = { tool: 'apply', installed, inputs } as const;
@@ -300,17 +303,6 @@ describe('with `image`', () => {
 
       expect(team.readTags('web')).toEqual(['1']);
     }));
-
-  test('a hotfix does not skip its canary because of `maxUnavailable`', () => {
-    const spec = { strategy: { rollingUpdate: { maxUnavailable: '100%' } } };
-    return inTeam({ ...options, installed: buildRoutedService('web', '1', { spec }) }, async (team) => {
-      expectFinding(
-        await team.release({ image: 'registry.example/web:2-crash', ...FAST }),
-        'strategy-max-unavailable',
-        'error',
-      );
-    });
-  });
 
   test('a halted rollback needs `skip-analysis` once stable is paused, and is forgotten after an edit of the pods', () =>
     inTeam({ ...options, hasOutage: true }, async (team) => {

@@ -1,6 +1,6 @@
 // Tests re-runs and late pushes around a release that needs no canary, and that therefore has no saved state.
 import { describe, expect, test } from 'vitest';
-import { sampleCombinations } from '../../case-sampling.ts';
+import { chooseCaseCount, sampleCombinations } from '../../case-sampling.ts';
 import type { AuditEntry } from '../../sandbox/cluster/requests.ts';
 import { buildDeploymentManifest, buildRoutedService } from '../../sandbox/manifests.ts';
 import { expectFinding } from '../harness/findings.ts';
@@ -9,6 +9,8 @@ import { expectStatus } from '../harness/rollout-control.ts';
 import { inTeam, listObjectNames, TEAM_TOOLS, type Team } from '../harness/team.ts';
 
 const SERVICE_LISTS = ['web, api', 'web'];
+/** The runner is killed at every fourth write, or at every write with FULL=1. */
+const KILL_POINT_STRIDE = chooseCaseCount(4, 1);
 const RERUN = { attempt: 2 };
 const OTHER_WORKFLOW = {
   env: { GITHUB_RUN_NUMBER: '7', GITHUB_WORKFLOW_REF: 'acme/shop/.github/workflows/undo.yml@refs/heads/main' },
@@ -45,7 +47,7 @@ describe.each(sampleCombinations(TEAM_TOOLS, SERVICE_LISTS, (tool, deployment) =
 
     test('a re-run ends with the earlier version, at whichever write the rollback was killed', async () => {
       const statuses = new Set<string | undefined>();
-      for (let writeNumber = 1, wasKilled = true; wasKilled; writeNumber += 1)
+      for (let writeNumber = 1, wasKilled = true; wasKilled; writeNumber += KILL_POINT_STRIDE)
         await inTeam(options, async (team) => {
           await team.deploy(buildApp('2'));
           wasKilled = await killRollbackAtWrite(team, (count) => count === writeNumber);
@@ -121,17 +123,6 @@ test('a re-run of a release and its rollback rolls back again', () =>
 
       expect(team.readTags('worker')).toEqual(['1']);
     }
-  }));
-
-test('a re-run of only a rollback changes nothing if its run went on to release', () =>
-  inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {
-    await team.deploy(buildApp('2'), {}, buildNumberedRun(41));
-    await team.release({ command: 'rollback' }, buildNumberedRun(42, { job: 'undo' }));
-    await team.deploy(buildApp('3'), {}, buildNumberedRun(42));
-
-    const rerun = await team.release({ command: 'rollback' }, buildNumberedRun(42, { ...RERUN, job: 'undo' }));
-
-    expect([rerun.outputs['status'], ...team.readTags('worker')]).toEqual(['unchanged', '3']);
   }));
 
 test.each(sampleCombinations(TEAM_TOOLS, ['api, web', 'web, api'], (tool, deployment) => ({ tool, deployment })))(

@@ -12,6 +12,7 @@ import {
   changed,
   object,
   refOf,
+  service,
   setUp,
   toId,
   toRef,
@@ -26,6 +27,16 @@ const KEEP = { annotations: { 'helm.sh/resource-policy': 'keep' } };
 const applied = (base: KubeObject) => withLastAppliedAnnotation(withMetadata(base, { labels: { part: 'shop' } }));
 const old = (id: string, metadata = {}) => applied(object(id, {}, metadata));
 const PRUNE = { spec: { pruneSelector: 'part=shop' } };
+const DATABASE = object('StatefulSet/db', {
+  spec: {
+    template: {
+      metadata: { labels: { app: 'db' } },
+      spec: { containers: [{ envFrom: [{ secretRef: { name: 'db' } }] }] },
+    },
+    volumeClaimTemplates: [{}],
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+  },
+});
 
 test.each<[string, KubeObject[], string[], string[]]>([
   ['deletes only what the files dropped', [old('Secret/a'), old('Secret/b')], ['Secret/b'], ['Secret/a']],
@@ -46,10 +57,21 @@ test.each<[string, KubeObject[], string[], string[]]>([
     [],
     ['ConfigMap/a'],
   ],
+  [
+    'keeps a database that would delete its claims, with its Service and its Secret',
+    [applied(DATABASE), applied(service('db')), old('Secret/db'), old('Secret/unused')],
+    [],
+    ['Secret/unused'],
+  ],
 ])('`prune` %s', async (_, live, released, deleted) => {
   const { planning, report } = setUp(live, {}, PRUNE);
   const result = await planPruning(planning, released.map(toRef), [{ kind: 'ConfigMap', name: 'last' }], report);
   expect(unwrap(result).deleted.map(toId)).toEqual(deleted);
+});
+
+test('nothing is pruned without the `prune` input', async () => {
+  const { planning, report } = setUp([old('Secret/a')], {}, { spec: { pruneSelector: null } });
+  expect(unwrap(await planPruning(planning, [], [], report)).deleted).toEqual([]);
 });
 
 test.each([

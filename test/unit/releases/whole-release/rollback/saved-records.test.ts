@@ -1,8 +1,11 @@
+import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { RELEASE_RECORD_ANNOTATION } from '../../../../../src/base/kube/last-release.ts';
 import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
+import { MAX_ANNOTATED_CHANGES } from '../../../../../src/base/model/whole-release.ts';
 import { createSecretMasker } from '../../../../../src/config/secrets/masker.ts';
+import { buildRollbackFromRecord } from '../../../../../src/releases/whole-release/plan/apply-rollback.ts';
 import {
   buildRollbackRecordRef,
   type RecordedStep,
@@ -16,13 +19,14 @@ import {
 } from '../../../../../src/releases/whole-release/rollback/save.ts';
 import { createFakeCluster } from '../../../../fakes/cluster.ts';
 import { build, buildDeployment, toRef } from '../objects/fixtures.ts';
+import { setUp, unwrap } from '../plan/fixtures.ts';
 
 const STABLE = buildDeployment({ containers: [{ name: 'app', image: 'web:1', env: [{ name: 'TOKEN', value: 'a' }] }] });
 const OBJECTS = [STABLE, build('ConfigMap'), build('Secret', { data: { key: 'YQ==' } })];
 const RECORD_REF = buildRollbackRecordRef(toRef(STABLE), 'r1');
 
-const createStore = (via = 'apply') => {
-  const cluster = createFakeCluster({ objects: [...OBJECTS, build('Deployment api')] });
+const createStore = (via = 'apply', others: KubeObject[] = []) => {
+  const cluster = createFakeCluster({ objects: [...OBJECTS, build('Deployment api'), ...others] });
   const wholeRelease = { cluster, secrets: createSecretMasker() } as never;
   const context = { wholeRelease, stable: toRef(STABLE), rolloutId: 'r1', plan: { via, group: ['web', 'api'] } };
   const save = (objects: KubeObject[], step: RecordedStep = 'promote') => {
@@ -64,6 +68,22 @@ test.each([
     expect(await readOpenRollbackRecord(wholeRelease, RECORD_REF, ['promote'])).toEqual(toResult(trusted));
   },
 );
+
+test('a rollback restores more objects than the annotation lists, from a record larger than one Secret', async () => {
+  const objects = Array.from({ length: MAX_ANNOTATED_CHANGES + 20 }, (_, index) => {
+    const incompressible = createHash('shake256', { outputLength: 2_000 }).update(`${index}`).digest('base64');
+    return build(`ConfigMap c${index}`, { data: { incompressible } });
+  });
+  const { cluster, save, getRecord } = createStore('apply', objects);
+  await save(objects);
+  expect(cluster.writes.filter(({ request }) => request.ref.kind === 'Secret').length).toBeGreaterThan(1);
+
+  const changes = objects.slice(0, MAX_ANNOTATED_CHANGES).map((object) => ({ ref: toRef(object), action: 'delete' }));
+  const record = { via: 'apply', digest: 'd', changes, rollbackRecords: [getRecord()] };
+  for (const object of objects) cluster.remove(toRef(object));
+  const { planning, report } = setUp([], {}, { cluster, secrets: createSecretMasker() });
+  expect(unwrap(await buildRollbackFromRecord(planning, record as never, report)).objects).toMatchObject(objects);
+});
 
 test('the record of `followers` holds only images', async () => {
   const { save, read } = createStore('followers');
