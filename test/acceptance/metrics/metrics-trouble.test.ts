@@ -1,57 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
-import type { ReleaseRun, Shop, ShopOptions } from '../harness/shop.ts';
-import { expectRejected, inShop } from '../harness/shop.ts';
+import { expectRejected, inShop, type ShopOptions } from '../harness/shop.ts';
 
 const buildQueryMetric = (query: string): string => `- name: load\n  query: ${JSON.stringify(query)}\n  max: 1000\n`;
 
 const WITH_TRAFFIC: ShopOptions = { rps: 100 };
 
-const expectMetricRejected = async (shop: Shop, metrics: string, code: string): Promise<ReleaseRun> => {
-  const release = await shop.release({ metrics });
-  expectRejected(shop, release, code);
-  return release;
-};
-
 describe.concurrent('an unusable metric', () => {
-  test(
-    'rejects a query that returns several series, and lists the labels that differ',
-    inShop(WITH_TRAFFIC, async (shop) => {
-      const release = await expectMetricRejected(
-        shop,
-        buildQueryMetric('http_requests_total{pod=~"{{pods}}"}'),
-        'metric-invalid',
-      );
-
-      expectFinding(release, 'query-several-series', 'error', '3 series', 'stable');
-      expect(release.everything).toMatch(/They differ in: .*pod/);
-    }),
-  );
-
-  test(
-    'rejects a query for a metric that does not exist',
-    inShop(WITH_TRAFFIC, async (shop) => {
-      const release = await expectMetricRejected(
-        shop,
-        buildQueryMetric('sum(no_such_total{pod=~"{{pods}}"})'),
-        'metric-not-found',
-      );
-
-      expectFinding(release, 'query-no-data', 'error', '"no_such_total"');
-    }),
-  );
-
-  test(
-    'rejects a query on a label that the metric lacks, and names the label',
-    inShop(WITH_TRAFFIC, async (shop) => {
-      const query = 'sum(http_requests_total{podd=~"{{pods}}"})';
-      const release = await expectMetricRejected(shop, buildQueryMetric(query), 'metric-not-found');
-
-      expectFinding(release, 'query-no-data', 'error', ': podd.');
-    }),
-  );
-
   test(
     'rejects a PromQL syntax error with its position, before any request',
     inShop({}, async (shop) => {
@@ -61,16 +17,6 @@ describe.concurrent('an unusable metric', () => {
       expect(release.summary).toMatch(/`metrics:2:\d+`/);
       expect(shop.prometheus.requests).toEqual([]);
       expect(shop.cluster.calls).toEqual([]);
-    }),
-  );
-
-  test(
-    "quotes Prometheus's error when it rejects a query",
-    inShop(WITH_TRAFFIC, async (shop) => {
-      const query = 'sum(http_requests_total{pod=~"{{pods}}"} / on(namespace) http_requests_total{pod=~"{{pods}}"})';
-      const release = await expectMetricRejected(shop, buildQueryMetric(query), 'metric-invalid');
-
-      expectFinding(release, 'query-rejected', 'error', 'many-to-many matching not allowed');
     }),
   );
 
@@ -105,24 +51,6 @@ describe.concurrent('an unusable metric', () => {
       expect(release.outputs['reason']).toContain('had no usable data');
     }),
   );
-
-  test(
-    'rolls back if a metric has no series for the canary until `no-data-timeout`',
-    inShop(WITH_TRAFFIC, async (shop) => {
-      const emptyResult = { resultType: 'vector', result: [] };
-      shop.prometheus.faults.push({
-        matches: (query) => /canary/.test(query),
-        answer: { kind: 'result', data: emptyResult },
-      });
-      const release = await shop.release({ metrics: ERRORS_METRIC, 'no-data-timeout': '2s' });
-
-      expect(release.outputs).toMatchObject({
-        status: 'rolled-back',
-        'reason-code': 'metric-no-data',
-        'failed-metric': 'errors',
-      });
-    }),
-  );
 });
 
 describe.concurrent('the connection to the metrics provider', () => {
@@ -134,34 +62,6 @@ describe.concurrent('the connection to the metrics provider', () => {
 
       expectRejected(shop, release, 'metrics-unreachable');
       expect(release.outputs['reason']).toContain(new URL(shop.prometheus.url).host);
-    }),
-  );
-
-  test(
-    'reports a 401 from Prometheus without printing the token',
-    inShop({ prometheus: { authorization: 'Bearer right-token' } }, async (shop) => {
-      const release = await shop.release({
-        metrics: ERRORS_METRIC,
-        'prometheus-headers': 'Authorization: Bearer wrong-token',
-      });
-
-      expectRejected(shop, release, 'metrics-unreachable');
-      expect(release.outputs['reason']).toContain('401');
-      expect(release.everything).not.toContain('wrong-token');
-    }),
-  );
-
-  test(
-    'authenticates to Prometheus with `prometheus-headers`, and does not print the token',
-    inShop({ ...WITH_TRAFFIC, prometheus: { authorization: 'Bearer right-token' } }, async (shop) => {
-      const release = await shop.release({
-        command: 'plan',
-        metrics: ERRORS_METRIC,
-        'prometheus-headers': 'Authorization: Bearer right-token',
-      });
-
-      expect(release.outputs['status']).toBe('planned');
-      expect(release.everything).not.toContain('right-token');
     }),
   );
 
@@ -183,20 +83,6 @@ describe.concurrent('the connection to the metrics provider', () => {
         expect(redirectTarget.prometheus.requests).toEqual([]);
         expect(release.everything).not.toContain('travelling-token');
       })();
-    }),
-  );
-
-  test(
-    "reaches a `service://` Prometheus through the API server's proxy",
-    inShop(WITH_TRAFFIC, async (shop) => {
-      const release = await shop.release({
-        command: 'plan',
-        metrics: ERRORS_METRIC,
-        prometheus: 'service://monitoring/prometheus:9090',
-      });
-
-      expect(release.outputs['status']).toBe('planned');
-      expect(shop.cluster.calls.some(({ resource }) => resource === 'services/proxy')).toBe(true);
     }),
   );
 

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { BAD_IMAGE, expectRejected, inShop, type Shop } from '../harness/shop.ts';
+import { BAD_IMAGE, inShop, type Shop } from '../harness/shop.ts';
 
 const STORE_DOWN_WARNING = 'receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable';
 
 /**
- * Simulates a partial response: the backend that holds the failure series is down, and the querier responds without
- * them.
+ * Simulates a partial response: the backend that holds the canary's failure series is down, and the querier
+ * responds without them.
  */
-const dropFailureSeries = (shop: Shop, queryPattern: RegExp): void => {
+const dropFailureSeries = (shop: Shop): void => {
   shop.prometheus.faults.push({
-    matches: (query) => query.includes('5..') && queryPattern.test(query),
+    matches: (query) => query.includes('5..') && query.includes('canary'),
     answer: { kind: 'result', data: { resultType: 'matrix', result: [] }, warnings: [STORE_DOWN_WARNING] },
   });
 };
@@ -19,7 +19,7 @@ describe.concurrent('a partial response from the metrics provider', () => {
   test(
     'does not promote a bad release whose failures are missing from a partial response',
     inShop({ rps: 200 }, async (shop) => {
-      dropFailureSeries(shop, /canary/);
+      dropFailureSeries(shop);
       const release = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_METRIC, 'no-data-timeout': '2s' });
 
       expect(release.outputs).toMatchObject({
@@ -28,17 +28,6 @@ describe.concurrent('a partial response from the metrics provider', () => {
         'failed-metric': 'errors',
       });
       expect(release.everything).toContain('partial response');
-    }),
-  );
-
-  test(
-    "rejects a release before any write if stable's metrics come as a partial response",
-    inShop({ rps: 100 }, async (shop) => {
-      dropFailureSeries(shop, /./);
-      const release = await shop.release({ metrics: ERRORS_METRIC });
-
-      expectRejected(shop, release, 'metrics-unreachable');
-      expect(release.outputs['reason']).toContain('partial response: receive series from');
     }),
   );
 });

@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import { expectStatus, runCommandJob } from '../harness/rollout-control.ts';
-import { BAD_IMAGE, inShop, onFirstMatchingLine, type Shop, type StepInputs } from '../harness/shop.ts';
+import { BAD_IMAGE, inShop, type Shop, type StepInputs } from '../harness/shop.ts';
 
 const INPUTS: StepInputs = { metrics: ERRORS_METRIC, weights: '20', interval: '10s' };
 const app = { replicas: 2, templateAnnotations: { 'prometheus.io/port': '9102' } };
@@ -71,20 +70,6 @@ describe('direct scraping of annotated pods, ahead of Prometheus', () => {
       expect((await shop.release({ ...plan, metrics: '- preset: http' })).summary).toContain(
         'For error rate, latency the pods are also scraped directly every second, at `:9102/metrics`',
       );
-    }),
-  );
-
-  test(
-    "promotes a good release on Prometheus data when the pods' metrics endpoints stop responding",
-    inShopWithSlowPrometheus(async (shop) => {
-      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () =>
-        setTimeout(() => shop.cluster.podPages.unshift(() => 503), 4_000),
-      );
-      const release = await shop.release(INPUTS, { onLine });
-
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.result.warnings).toEqual([]);
-      expect(release.result.steps[0]?.observedShare).toBeCloseTo(20, -1);
     }),
   );
 

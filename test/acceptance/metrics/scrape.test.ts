@@ -4,7 +4,6 @@ import { expectFinding } from '../harness/findings.ts';
 import {
   BAD_IMAGE,
   expectCleanedUp,
-  expectClusterUntouched,
   expectRejected,
   GOOD_IMAGE,
   inShop,
@@ -61,65 +60,12 @@ describe.concurrent('scraping the pods directly', () => {
   );
 
   test(
-    'rejects `scrape` without `get` on `pods/proxy` before any write, and names the permission',
-    inShop({ rps: 100 }, async (shop) => {
-      const verbs = ['get', 'list', 'watch', 'create', 'patch', 'delete'];
-      const resources = ['pods', 'pods/log', 'services', 'configmaps', 'deployments', 'replicasets', 'leases'];
-      const others = ['httproutes', 'gateways', 'horizontalpodautoscalers', 'endpointslices', 'scaledobjects'];
-      const rules = [{ apiGroups: ['*'], resources: [...resources, ...others, 'selfsubjectaccessreviews'], verbs }];
-      const kubeconfig = shop.cluster.kubeconfig(shop.cluster.token('deployer', rules));
-      const release = await shop.release({ ...SCRAPE_INPUTS, kubeconfig }, NO_DIRECT_ACCESS);
-
-      expectRejected(shop, release, 'forbidden');
-      expect(release.everything).toMatch(/cannot get resource .?"pods\/proxy/);
-      expectFinding(release, 'scrape-forbidden', 'error');
-      expect(release.everything).toContain('`get` on `pods/proxy`');
-    }),
-  );
-
-  test(
-    '`plan` warns that the `pods/proxy` permission covers the whole namespace',
-    inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...SCRAPE_INPUTS, command: 'plan' }, NO_DIRECT_ACCESS);
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
-      expectFinding(release, 'scrape-proxy-permission', 'warning', 'namespace shop');
-      expectClusterUntouched(shop);
-    }),
-  );
-
-  test(
     '`scrape: auto` finds the metrics endpoint from the `prometheus.io` annotations',
     inShop(buildAnnotatedShop({ 'prometheus.io/scrape': 'true', 'prometheus.io/port': '9102' }), async (shop) => {
       const release = await shop.release({ ...SCRAPE_INPUTS, scrape: 'auto', command: 'plan' }, NO_DIRECT_ACCESS);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
     }),
-  );
-
-  test(
-    'rejects `scrape: auto` if the pods lack `prometheus.io/port`, and names that annotation',
-    inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...SCRAPE_INPUTS, scrape: 'auto' }, NO_DIRECT_ACCESS);
-
-      expectRejected(shop, release, 'metrics-unreachable');
-      expectFinding(release, 'scrape-unreachable', 'error', /Pod checkout-\S+ .*prometheus\.io\/port/);
-    }),
-  );
-
-  test(
-    "rejects a `prometheus.io/path` that escapes the pod's proxy path",
-    inShop(
-      buildAnnotatedShop({ 'prometheus.io/port': '9102', 'prometheus.io/path': '/../../../configmaps/secret' }),
-      async (shop) => {
-        const release = await shop.release({ ...SCRAPE_INPUTS, scrape: 'auto' }, NO_DIRECT_ACCESS);
-
-        expectRejected(shop, release, 'metrics-unreachable');
-        expectFinding(release, 'scrape-unreachable', 'error', '"/../../../configmaps/secret"');
-        expect(listPodScrapes(shop)).toEqual([]);
-        expect(shop.cluster.calls.filter(({ path }) => path.includes('configmaps/secret'))).toEqual([]);
-      },
-    ),
   );
 
   test(

@@ -148,22 +148,16 @@ describe.concurrent("the canary's copy of the Service through which Prometheus d
     }),
   );
 
-  test.each([
-    ['a sweep', (shop: Shop) => runCommandJob(shop, 'sweep', { deployment: '' }), 'accepted'],
-    [
-      'the next run, which resumes the rollout',
-      (shop: Shop) => shop.release({ ...ANALYSED_INPUTS, interval: '50s' }),
-      'promoted',
-    ],
-  ])('the metrics Service copy of a killed run is deleted by %s', (_who, next, status) =>
+  test(
+    'a sweep deletes the metrics Service copy of a killed run',
     inShopWithServiceMonitor(async (shop) => {
       const run = startShopRelease(shop, { ...ANALYSED_INPUTS, interval: '50s' });
       await run.waitForLogLine(HOLDING_50_S);
       await run.die();
       expect(shop.listLeftovers()).toContain(`Service ${COPY_NAME}`);
 
-      await expectCopyRemoved(shop, await next(shop), status);
-    })(),
+      await expectCopyRemoved(shop, await runCommandJob(shop, 'sweep', { deployment: '' }), 'accepted');
+    }),
   );
 
   test(

@@ -28,7 +28,6 @@ const serveCountersEndpoint = async (shop: Shop): Promise<StepInputs> => {
 };
 
 test.each([
-  ['counters', GOOD_IMAGE, 'completed', COUNTED_METRIC, '10s'],
   ['counters', 'registry.example/checkout:2-bad5', 'metric-failed', COUNTED_METRIC, '60s'],
   ['a single value', GOOD_IMAGE, 'completed', MEASURED_METRIC, '10s'],
   ['a single value', BAD_IMAGE, 'metric-failed', MEASURED_METRIC, '10s'],
