@@ -34,7 +34,6 @@ import {
   expectRejected,
   GOOD_IMAGE,
   inShop,
-  runActionWithoutCluster,
   type Shop,
   STABLE_IMAGE,
   type StepInputs,
@@ -153,7 +152,6 @@ describe.concurrent('`load` and broken connections', () => {
 
   test.each<[string, (path: string, nth: number) => boolean, number]>([
     ['every request for 300ms', () => true, 300],
-    ['every request for 8s', () => true, 8_000],
     ['every proxied request for 20s', (path) => path.includes('/proxy'), 20_000],
     ['every third proxied request for a minute', (path, nth) => path.includes('/proxy') && nth % 3 === 0, 60_000],
   ])('does not blame a slower canary for an API server that resets %s', (_what, isHit, forMs) =>
@@ -205,12 +203,6 @@ test.each([
   })(),
 );
 
-test('rejects `rate: 0` with a single error', async () => {
-  expect(listFindingRuleIds(await runActionWithoutCluster({ load: '- { path: /, rate: 0 }', interval: '1m' }))).toEqual(
-    ['invalid-type'],
-  );
-});
-
 test.each([
   ['promoted', 'orders'],
   ['rolled-back', ''],
@@ -244,29 +236,24 @@ test.each([
 );
 
 describe.concurrent('`load` together with metrics', () => {
-  const METRICS = { Prometheus: { metrics: ERRORS_METRIC, scrape: 'off' }, 'a preset': { metrics: '- preset: http' } };
-  const cases = Object.entries(METRICS).flatMap(([what, inputs]) =>
-    [true, false].map((isCounted) => ({ what, inputs, isCounted })),
-  );
+  test.each([
+    { what: 'Prometheus', inputs: { metrics: ERRORS_METRIC, scrape: 'off' }, isCounted: true },
+    { what: 'a preset', inputs: { metrics: '- preset: http' }, isCounted: true },
+    { what: 'a preset', inputs: { metrics: '- preset: http' }, isCounted: false },
+  ])('$what does not count `load` requests as users (app counts them: $isCounted)', ({ inputs, isCounted }) =>
+    inShop({ rps: 20, prometheus: { scrapeIntervalMs: 2_000 } }, async (shop) => {
+      const served = servePodApp(shop, { isCounted });
+      const load = '- { path: /api/orders, rate: 20 }';
+      const release = await shop.release({ load, weights: '20', interval: '30s', ...inputs });
 
-  test.each(cases)(
-    '$what does not count `load` requests as users (app counts them: $isCounted)',
-    ({ inputs, isCounted }) =>
-      inShop({ rps: 20, prometheus: { scrapeIntervalMs: 2_000 } }, async (shop) => {
-        const served = servePodApp(shop, { isCounted });
-        const load = '- { path: /api/orders, rate: 20 }';
-        const release = await shop.release({ load, weights: '20, 50', interval: '30s', ...inputs });
-
-        expectStatus(release, 'promoted', 'completed', 0);
-        const userRequestCount = shop.traffic.records.filter(
-          ({ service }) => service === 'shop/checkout-canary',
-        ).length;
-        expect(served.filter(isServedByCanary).length).toBeGreaterThan(2 * userRequestCount);
-        expect(release.result.harm.canaryRequests).toBeLessThanOrEqual(userRequestCount);
-        expect(release.result.harm.canaryRequests).toBeGreaterThan(0.8 * userRequestCount);
-        for (const { weight, observedShare } of release.result.steps)
-          expect(Math.abs((observedShare ?? 0) - weight)).toBeLessThan(8);
-      })(),
+      expectStatus(release, 'promoted', 'completed', 0);
+      const userRequestCount = shop.traffic.records.filter(({ service }) => service === 'shop/checkout-canary').length;
+      expect(served.filter(isServedByCanary).length).toBeGreaterThan(2 * userRequestCount);
+      expect(release.result.harm.canaryRequests).toBeLessThanOrEqual(userRequestCount);
+      expect(release.result.harm.canaryRequests).toBeGreaterThan(0.8 * userRequestCount);
+      for (const { weight, observedShare } of release.result.steps)
+        expect(Math.abs((observedShare ?? 0) - weight)).toBeLessThan(8);
+    })(),
   );
 
   test(

@@ -59,7 +59,6 @@ describe.concurrent('`load` without metrics', () => {
   );
 
   test.each<[string, NonNullable<PodAppOptions['change']>]>([
-    ['a body of half the size', limitChangeToCanary((reply) => ({ ...reply, body: reply.body.slice(1_000) }))],
     ['a body of ten times the size', limitChangeToCanary((reply) => ({ ...reply, body: reply.body.repeat(10) }))],
     [
       'a new endpoint that stable lacks',

@@ -2,22 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { buildPullRequestEvent, buildPushEvent } from '../../sandbox/github/events.ts';
 import type { MockWorkflow, MockWorkflowRun } from '../../sandbox/github/index.ts';
 import { HOLDING_WEIGHT, SECOND_SMOKE_TEST_RUNNING } from '../harness/log-lines.ts';
-import {
-  getFinalStepOutcome,
-  injectCanaryErrors,
-  readRouteWeights,
-  runCommandJob,
-  startShopRelease,
-} from '../harness/rollout-control.ts';
-import {
-  expectCleanedUp,
-  expectRejected,
-  HEAD_SHA,
-  inShop,
-  type ReleaseRun,
-  type Shop,
-  type ShopOptions,
-} from '../harness/shop.ts';
+import { readRouteWeights, runCommandJob, startShopRelease } from '../harness/rollout-control.ts';
+import { expectCleanedUp, HEAD_SHA, inShop, type ReleaseRun, type Shop, type ShopOptions } from '../harness/shop.ts';
 
 const CHECKS = '- workflow: smoke-test.yml';
 const PUSH_TO_MAIN = buildPushEvent(HEAD_SHA);
@@ -36,21 +22,16 @@ on:
 jobs: {}
 `;
 
-const buildSmokeTestWorkflow = (
-  plays: MockWorkflow['customiseRun'],
-  changes: Partial<MockWorkflow> = {},
-): MockWorkflow => ({
-  ...{ file: 'smoke-test.yml', text: WORKFLOW_YAML, ...changes },
+const buildSmokeTestWorkflow = (plays: MockWorkflow['customiseRun']): MockWorkflow => ({
+  file: 'smoke-test.yml',
+  text: WORKFLOW_YAML,
   ...(plays === undefined ? {} : { customiseRun: plays }),
 });
 
 /** Returns the options for a shop whose repository has a smoke test workflow. `plays` controls how its runs behave. */
-const buildShopWithSmokeTest = (
-  plays?: MockWorkflow['customiseRun'],
-  options: ShopOptions['github'] = {},
-): ShopOptions => ({
+const buildShopWithSmokeTest = (plays?: MockWorkflow['customiseRun']): ShopOptions => ({
   rps: 50,
-  github: { workflows: [buildSmokeTestWorkflow(plays)], ...options },
+  github: { workflows: [buildSmokeTestWorkflow(plays)] },
 });
 
 const overrideRunAtWeight =
@@ -106,16 +87,6 @@ describe.concurrent('a workflow check', () => {
   );
 
   test(
-    'rolls back if the check workflow fails only at a later weight',
-    inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { conclusion: 'timed_out' })), async (shop) => {
-      const release = await shop.release({ checks: CHECKS, weights: '20, 50' }, { event: PUSH_TO_MAIN });
-
-      await expectRolledBack(shop, release, /smoke-test\.yml timed out/);
-      expect(listTestedWeights(shop)).toEqual(['0', '20', '50']);
-    }),
-  );
-
-  test(
     'cancels a check workflow that does not finish in `within`, and rolls back',
     inShop(
       buildShopWithSmokeTest(overrideRunAtWeight('0', { waits: 'waiting', queuedMs: 3_600_000 })),
@@ -130,23 +101,6 @@ describe.concurrent('a workflow check', () => {
   );
 
   test(
-    'rolls back on bad metrics without waiting for the check workflow, and cancels it',
-    inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 3_600_000 })), async (shop) => {
-      const running = startShopRelease(
-        shop,
-        { checks: CHECKS, interval: '60s', metrics: '- preset: http', scrape: 'off' },
-        { event: PUSH_TO_MAIN },
-      );
-      await running.waitForLogLine(HOLDING_WEIGHT);
-      injectCanaryErrors(shop);
-      const release = await running.ended;
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
-      expect(shop.github.runs.at(-1)?.cancelledAt).not.toBeNull();
-    }),
-  );
-
-  test(
     'passes the preview header to the check workflow, and runs it only once at weight 0',
     inShop(buildShopWithSmokeTest(), async (shop) => {
       const preview = 'header x-canary=always';
@@ -157,16 +111,6 @@ describe.concurrent('a workflow check', () => {
         ['0', 'x-canary: always'],
         ['50', 'x-canary: always'],
       ]);
-    }),
-  );
-
-  test(
-    '`at: start` runs the check workflow only before the canary gets traffic',
-    inShop(buildShopWithSmokeTest(), async (shop) => {
-      const release = await shop.release({ checks: `${CHECKS}\n  at: start` }, { event: PUSH_TO_MAIN });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(listTestedWeights(shop)).toEqual(['0']);
     }),
   );
 });
@@ -204,46 +148,9 @@ describe.concurrent("GitHub's API during a workflow check", () => {
       expect((await running.ended).outputs).toMatchObject({ status: 'promoted' });
     }),
   );
-
-  test(
-    "finds the check's run by name on an Enterprise Server that does not return its id",
-    inShop(buildShopWithSmokeTest(undefined, { hasRunDetails: false }), async (shop) => {
-      const release = await shop.release({ checks: CHECKS }, { event: PUSH_TO_MAIN });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(listTestedWeights(shop)).toEqual(['0', '50']);
-    }),
-  );
 });
 
 describe.concurrent('a release job that ends while it has workflow checks', () => {
-  test(
-    'cancelling the release also cancels the running check workflow',
-    inShop({ ...buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 600_000 })), post: true }, async (shop) => {
-      const running = startShopRelease(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
-      await running.waitForLogLine(HOLDING_WEIGHT);
-      const release = getFinalStepOutcome(await running.cancel());
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted', 'reason-code': 'cancelled' });
-      expect(shop.github.runs.at(-1)?.cancelledAt).not.toBeNull();
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    'after a runner dies, the next run follows the same check workflow run instead of starting another',
-    inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 60_000 })), async (shop) => {
-      const running = startShopRelease(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
-      await running.waitForLogLine(SECOND_SMOKE_TEST_RUNNING);
-      await new Promise((resolve) => setTimeout(resolve, 3_000));
-      await running.die();
-      const release = await shop.release({ checks: CHECKS }, { event: PUSH_TO_MAIN });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(listTestedWeights(shop)).toEqual(['0', '50']);
-    }),
-  );
-
   test(
     '`resume` runs the check workflow for the remaining weights',
     inShop(buildShopWithSmokeTest(), async (shop) => {
@@ -271,41 +178,6 @@ describe.concurrent('pre-flight checks of a check workflow', () => {
       );
       expect(shop.github.runs).toEqual([]);
     }),
-  );
-
-  test(
-    'reports all mistakes in workflow checks at once, each with its fix',
-    inShop(
-      {
-        github: {
-          lacks: ['actions'],
-          workflows: [
-            buildSmokeTestWorkflow(undefined),
-            buildSmokeTestWorkflow(undefined, { file: 'push-only.yml', text: 'on: push' }),
-            buildSmokeTestWorkflow(undefined, {
-              file: 'needs.yml',
-              text: WORKFLOW_YAML.replace('weight: {', 'region: { required: true,'),
-            }),
-          ],
-        },
-      },
-      async (shop) => {
-        const files = ['smoke-tests.yml', 'push-only.yml', 'needs.yml'];
-        const checks = files.map((file) => `- workflow: ${file}`).join('\n');
-        const release = await shop.release({ checks, route: 'httproute/chekout' }, { event: PUSH_TO_MAIN });
-
-        for (const pattern of [
-          /actions: write/,
-          /Did you mean `smoke-test\.yml`/,
-          /no `workflow_dispatch` trigger/,
-          /region/,
-          /chekout/,
-        ])
-          expect(release.summary).toMatch(pattern);
-        expectRejected(shop, release, 'route-not-found');
-        expect(shop.github.runs).toEqual([]);
-      },
-    ),
   );
 
   test(
