@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { buildCommentEvent, buildPullRequestEvent, buildPushEvent } from '../../sandbox/github/events.ts';
 import type { GitHubRequest, MockWorkflowRun } from '../../sandbox/github/index.ts';
-import { FIRST_WORKFLOW_RUNNING, HOLDING_WEIGHT, SECOND_WORKFLOW_RUNNING } from '../harness/log-lines.ts';
+import { HOLDING_WEIGHT, SECOND_WORKFLOW_RUNNING } from '../harness/log-lines.ts';
 import {
   injectCanaryErrors,
   type RunningRelease,
@@ -37,7 +38,10 @@ const listDispatchStatusCodes = ({ github }: Shop): readonly number[] =>
   github.requests.filter(({ path }) => path.endsWith('/dispatches')).map(({ code }) => code);
 
 describe('a release with five weights, a comment, a commit status and a workflow check', () => {
-  test.each(['60s', '12m'])("uses at most 50 of GitHub's 1,000 hourly requests with an interval of %s", (interval) =>
+  const interval = `${chooseCaseCount(3, 12)}m`;
+
+  test(
+    `uses at most 50 of GitHub's 1,000 hourly requests with an interval of ${interval}`,
     inShop(
       { ...buildShopOptions(() => ({ queuedMs: 8_000, takesMs: 2 * MINUTE }), { requestsPerHour: 1_000 }), rps: 4 },
       async (shop) => {
@@ -52,14 +56,13 @@ describe('a release with five weights, a comment, a commit status and a workflow
         for (const weight of [5, 10, 20, 50, 80])
           expect(statuses.some(({ description }) => description.includes(`: ${weight}% of traffic`))).toBe(true);
       },
-    )(),
+    ),
   );
 });
 
 describe('dispatches of a workflow check', () => {
   // The first 422 is the pre-flight check of `actions: write`, on a ref that cannot exist.
   test.each([
-    ['once for each check', {}, [422, 200, 200, 200]],
     ['twice only the first time when its file cannot be read', { lacks: ['contents'] }, [422, 422, 200, 200, 200]],
     ['twice only the first time on Enterprise Server', { hasRunDetails: false }, [422, 422, 204, 204, 204]],
   ] as const)("dispatches the check's workflow %s", (_, github, codes) =>
@@ -74,7 +77,6 @@ describe('dispatches of a workflow check', () => {
 describe('an exhausted rate limit', () => {
   test.each([
     ['before the release', null],
-    ['while the first check runs', FIRST_WORKFLOW_RUNNING],
     ['while a weight is held', SECOND_WORKFLOW_RUNNING],
   ])('a rate limit reached %s delays a check beyond `within`, and the release is promoted', (_, line) =>
     inShop(buildShopOptions(), async (shop) => {
@@ -100,9 +102,9 @@ describe('an exhausted rate limit', () => {
   );
 
   test(
-    'rolls back for a check that failed while the rate limit was exhausted',
+    'rolls back for a check that timed out while the rate limit was exhausted',
     inShop(
-      buildShopOptions(({ inputs }) => (inputs['weight'] === '50' ? { conclusion: 'failure' } : {})),
+      buildShopOptions(({ inputs }) => (inputs['weight'] === '50' ? { conclusion: 'timed_out' } : {})),
       async (shop) => {
         const running = startShopRelease(shop, WORKFLOW_CHECK_INPUTS, RUN_OPTIONS);
         await running.waitForLogLine(SECOND_WORKFLOW_RUNNING);

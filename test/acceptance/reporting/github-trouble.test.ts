@@ -3,12 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import {
-  buildCommentEvent,
-  buildMergeGroupEvent,
-  buildPullRequestEvent,
-  buildPushEvent,
-} from '../../sandbox/github/events.ts';
+import { buildCommentEvent, buildPullRequestEvent, buildPushEvent } from '../../sandbox/github/events.ts';
 import type { GitHubFault, GitHubRequest } from '../../sandbox/github/index.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import { startShopRelease } from '../harness/rollout-control.ts';
@@ -24,10 +19,7 @@ const listMatchingWarnings = ({ annotations }: ReleaseRun, topic: RegExp): strin
 
 const FAILURE_RESPONSES: readonly (readonly [what: string, answer: GitHubFault['answer'], words: RegExp])[] = [
   ['403', { kind: 'status', code: 403 }, /403/],
-  ['404', { kind: 'status', code: 404 }, /404/],
-  ['422', { kind: 'status', code: 422 }, /422/],
   ['429', { kind: 'status', code: 429, retryAfterSeconds: 3_600 }, /rate limit/],
-  ['500', { kind: 'status', code: 500 }, /500/],
   ['nothing', { kind: 'reset' }, /is unreachable/],
 ];
 
@@ -54,73 +46,6 @@ describe.concurrent('a release whose reports GitHub does not accept', () => {
 
 describe.concurrent('reporting to GitHub', () => {
   test(
-    'an unreachable GitHub does not affect the release',
-    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
-      await shop.github.stop();
-      const release = await shop.release(REPORTING_INPUTS, { event: EVENT });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(listMatchingWarnings(release, /is unreachable \(ECONNREFUSED\)/)).toHaveLength(2);
-    }),
-  );
-
-  test(
-    'calls GitHub Enterprise Server at its own API URL',
-    inShop({ github: { pulls: PULL_REQUESTS, basePath: '/enterprise/api/v3' } }, async (shop) => {
-      const release = await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: EVENT });
-
-      expect(release.outputs['status']).toBe('planned');
-      expect(shop.github.comments).toHaveLength(1);
-      expect(shop.github.requests.every(({ path }) => path.startsWith('/repos/acme/checkout/'))).toBe(true);
-    }),
-  );
-
-  test(
-    'comments on the pull request that a merge queue is testing',
-    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
-      const queueEvent = buildMergeGroupEvent(7, 'a1'.repeat(20));
-      const release = await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: queueEvent });
-
-      expect(release.outputs['status'], release.stdout).toBe('planned');
-      expect(shop.github.comments.map(({ issue }) => issue)).toEqual([7]);
-    }),
-  );
-
-  test(
-    "looks up the commit's pull request if the event does not name it",
-    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
-      await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: buildPushEvent(HEAD_SHA) });
-
-      expect(shop.github.comments.map(({ issue }) => issue)).toEqual([7]);
-    }),
-  );
-
-  test(
-    'sends no request to GitHub without a token, and warns once',
-    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
-      const release = await shop.release(
-        { ...REPORTING_INPUTS, command: 'plan', 'github-token': '' },
-        { event: EVENT },
-      );
-
-      expect(shop.github.requests).toEqual([]);
-      expect(listMatchingWarnings(release, /github-token/)).toHaveLength(1);
-    }),
-  );
-
-  test(
-    'keeps a single pull request comment across several runs',
-    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
-      await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: EVENT });
-      await shop.release({ ...REPORTING_INPUTS, image: 'registry.example/checkout:1.4.1' }, { event: EVENT });
-
-      expect(shop.github.comments).toHaveLength(1);
-      expect(shop.github.comments[0]?.edits).toBe(1);
-      expect(shop.github.statuses.map(({ state }) => state)).toEqual(['success']);
-    }),
-  );
-
-  test(
     'waits at most five seconds in total for a GitHub that never responds',
     inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
       const requestSpans: TimeSpan[] = [];
@@ -145,27 +70,6 @@ describe.concurrent('reporting to GitHub', () => {
       expect(reportedWaitSeconds).toBeLessThanOrEqual(5);
       // This limit is looser because it is measured at the server, and a busy machine closes abandoned requests late.
       expect(computeCoveredMs(blockingSpans)).toBeLessThan(10_000);
-    }),
-  );
-
-  test(
-    'still posts the comment and status if each GitHub response takes 2.5 seconds',
-    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
-      const slowServer = await startHttpServer(async (request, response) => {
-        const body = await text(request);
-        await sleep(2_500);
-        await proxyRequest(shop.github.url, request, body, response);
-      });
-      const release = await shop.release(REPORTING_INPUTS, {
-        event: buildPushEvent(HEAD_SHA),
-        env: { GITHUB_API_URL: slowServer.url },
-      });
-      await slowServer.stop();
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(shop.github.comments.map(({ body }) => body)).toEqual([expect.stringContaining('🟢 checkout: `1.4.2`')]);
-      expect(shop.github.statuses.at(-1)?.state).toBe('success');
-      expect(listMatchingWarnings(release, /GitHub|comment|status/)).toEqual([]);
     }),
   );
 

@@ -50,10 +50,10 @@ test('the quick start logs about 50 lines, and logs polls only with step debug l
   expect(report.split('\n').filter((line) => /^\d\d:\d\d:\d\d /.test(line)).length).toBeLessThan(shown.length);
 });
 
-test('a soak of hours logs about one line a minute', { timeout: 600_000 }, async () => {
-  const hours = chooseCaseCount(1, 4);
-  const { shown } = await runAndCaptureLog({ weights: '10', interval: `${hours}h`, timeout: '5h' }, 5);
+test('a long soak logs about one line a minute', { timeout: 600_000 }, async () => {
+  const minutes = chooseCaseCount(15, 240);
+  const { shown } = await runAndCaptureLog({ weights: '10', interval: `${minutes}m`, timeout: '5h' }, 5);
 
-  expect(shown.length).toBeLessThanOrEqual(hours === 1 ? 92 : 300);
+  expect(shown.length).toBeLessThanOrEqual(minutes === 15 ? 47 : 300);
   expect(Math.max(...computeGapSeconds(shown))).toBeLessThanOrEqual(70);
 });
