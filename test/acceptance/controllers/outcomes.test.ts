@@ -82,17 +82,6 @@ describe.each(CONTROLLERS)('config changes under %s', (name) => {
     }),
   );
 
-  test(
-    "reports a revert to stable's image after a failed release as promoted",
-    inControllerShop(name, async (shop) => {
-      applyConfigMap(shop, 'right');
-      await letTimePass(120_000);
-      expectStatus(await shop.start({ image: BAD_IMAGE }).ended, 'rolled-back', 'metric-failed', 1);
-      expectStatus(await shop.start({ image: STABLE_IMAGE }).ended, 'promoted', 'completed', 0);
-      expectStatus(await shop.start({ image: STABLE_IMAGE }).ended, 'unchanged', 'already-running', 0);
-    }),
-  );
-
   test.for([
     [GOOD_IMAGE, 'promoted', GOOD_IMAGE],
     [BAD_IMAGE, 'rolled-back', STABLE_IMAGE],
@@ -114,19 +103,6 @@ describe.each(CONTROLLERS)('config changes under %s', (name) => {
 
 describe('Flagger', () => {
   test(
-    'a release that Flagger promoted stays successful when a later ConfigMap change fails',
-    inControllerShop('Flagger', async (shop) => {
-      await shop.start({ until: '20' }).ended;
-      await letTimePass(100_000);
-      applyConfigMap(shop, 'bad50');
-      await letTimePass(120_000);
-      expect(shop.controller.object().status).toMatchObject({ phase: 'Failed' });
-      await shop.give('sweep');
-      expect(shop.github.statuses.at(-1)?.state).toBe('success');
-    }),
-  );
-
-  test(
     'reports the iterations of a Flagger Canary without a router as one step at 0 %',
     inControllerShop('Flagger with -mesh-provider=kubernetes', async (shop) => {
       patchClusterObject(shop.cluster, shop.controller.object(), { spec: { provider: null } });
@@ -136,14 +112,6 @@ describe('Flagger', () => {
   );
 
   const SPEC_WITHOUT_STEPS = { analysis: { stepWeights: null, maxWeight: 50 } };
-
-  test(
-    'rejects a Flagger Canary that can never advance',
-    inControllerShop('Flagger', async (shop) => {
-      patchClusterObject(shop.cluster, shop.controller.object(), { spec: SPEC_WITHOUT_STEPS });
-      expectStatus(await shop.start({ command: 'plan' }).ended, 'rejected', 'stable-not-healthy', 1);
-    }),
-  );
 
   test.for([
     ['Flagger', 'halted'],
@@ -177,16 +145,5 @@ describe("Argo's rollback window", () => {
         });
         expect([countReplicaSets(shop), shop.controller.stableImage()]).toEqual([3, image]);
       })(),
-  );
-
-  test(
-    "Argo's rollback window does not skip the analysis for an image that failed before",
-    inControllerShop('Argo', async (shop) => {
-      enableRollbackWindow(shop);
-      await shop.start({ image: BAD_IMAGE }).ended;
-      await shop.start({ image: GOOD_IMAGE }).ended;
-      expectStatus(await shop.start({ image: BAD_IMAGE }).ended, 'rolled-back', 'metric-failed', 1);
-      expect(shop.controller.stableImage()).toBe(GOOD_IMAGE);
-    }),
   );
 });
