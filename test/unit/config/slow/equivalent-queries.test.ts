@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { BoundQuery } from '../../../../src/base/model/sample.ts';
 import { checkThresholds } from '../../../../src/core/analysis/thresholds/threshold.ts';
-import { chooseCaseCount } from '../../../case-sampling.ts';
+import { chooseCaseCount, sampleCombinations } from '../../../case-sampling.ts';
 import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../../adapters/providers/pods.ts';
 import { buildSamplesFromExposition, createInMemoryPrometheus } from '../../adapters/providers/stores.ts';
 import { parseQueryMetric } from '../query-metric.ts';
@@ -116,29 +116,28 @@ describe('equivalent queries', () => {
   });
 
   test("converts a duration threshold to the query's unit, however the query scales seconds to ms", () => {
-    const anySpellingOf1000 = anyOf('1000', '1000.0', '1e3', '1_000', '(10 ^ 3)');
-    const anyConversionToMs = anyOf<(query: string, thousand: string) => string>(
+    const spellingsOf1000 = ['1000', '1000.0', '1e3', '1_000', '(10 ^ 3)'];
+    const conversionsToMs: readonly ((query: string, thousand: string) => string)[] = [
       (query, factor) => `${query} * ${factor}`,
       (query, factor) => `${factor}*(${query})`,
       (query, factor) => `max(${query} * ${factor}) # in ms`,
       (query, factor) => `(${query} > 0) / (1 / ${factor})`,
-    );
-    const anyQueryInSeconds = anyOf(
+    ];
+    const queriesInSeconds = [
       'histogram_quantile(0.99, sum by (le) (rate(d_seconds_bucket{pod=~"{{pods}}", port="1000"}[5m])))',
       'sum(rate(d_seconds_sum{pod=~"{{pods}}"}[5m])) / sum(rate(d_seconds_count{pod=~"{{pods}}"}[5m]))',
       'max({__name__="d_seconds", pod=~"{{pods}}", timer="wait_ms"})',
-    );
-    const property = fc.property(
-      anyQueryInSeconds,
-      anyConversionToMs,
-      anySpellingOf1000,
-      anyOf('250ms', '0.25s'),
-      (query, convert, factor, max) => {
-        expect(parseQueryMetric(query, { max }).metric?.max).toBe(0.25);
-        expect(parseQueryMetric(convert(query, factor), { max }).metric?.max).toBe(250);
-      },
-    );
+    ];
+    const conversions = sampleCombinations(conversionsToMs, spellingsOf1000, (convert, factor) => ({
+      convert,
+      factor,
+    }));
 
-    fc.assert(property, PROPERTY_OPTIONS);
+    for (const query of queriesInSeconds)
+      for (const max of ['250ms', '0.25s']) {
+        expect(parseQueryMetric(query, { max }).metric?.max, query).toBe(0.25);
+        for (const queryInMs of conversions.map(({ convert, factor }) => convert(query, factor)))
+          expect(parseQueryMetric(queryInMs, { max }).metric?.max, queryInMs).toBe(250);
+      }
   });
 });

@@ -93,9 +93,9 @@ describe('arbitrary config text', () => {
     );
   });
 
-  test('reports YAML that is nested 100,000 levels deep as an error, without throwing', () => {
+  test('reports YAML that is nested too deeply for the stack as an error, without throwing', () => {
     for (const opening of ['[', '{a: ', '- ', '? ']) {
-      const text = opening.repeat(100_000);
+      const text = opening.repeat(chooseCaseCount(10_000, 100_000));
 
       const result = parseConfigToSpec(
         { inputs: { ...VALID_INPUTS, metrics: text }, unknownInputs: [], file: null },
