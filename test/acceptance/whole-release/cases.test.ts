@@ -82,11 +82,13 @@ describe.concurrent.each(['apply', 'helm'] as const)('config and worker changes 
       expect(shop.versions()).toEqual(OLD_VERSIONS);
     }));
 
-  test('a worker that does not start also halts the re-run', () =>
+  test('a worker that does not start also halts the re-run, and a rollback undoes both', () =>
     inWholeReleaseShop(mode, async (shop) => {
       shop.app.edit = createTextReplacer('worker', GOOD_IMAGE, `${GOOD_IMAGE}-crash`);
       await shop.deploy(GOOD_IMAGE, { 'ready-timeout': '10s' });
       expectStatus(await shop.deploy(GOOD_IMAGE, { 'ready-timeout': '10s' }), 'halted', 'release-incomplete', 1);
+      expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'rollback' }), 'promoted', 'completed', 0);
+      expect(shop.versions()).toEqual(OLD_VERSIONS);
     }));
 });
 

@@ -131,7 +131,13 @@ const chooseRevisions = async (
   const openTarget = readReleaseRecord(stable)?.openRollback?.revision;
   if (openTarget !== undefined && haveSameOrigin(history, openTarget, live.number))
     return ok({ currentRevision: live.number, targetRevision: live.number });
-  const earlier = findEarlierLiveRevision(history, live);
+  // Each attempt of a halted release makes a revision, and the rollback undoes them all.
+  const recorded = parseReleaseRecord(stable)?.revisions;
+  const lastBeforeRelease = recorded?.own === live.number ? recorded.earlier : live.number;
+  const earlier = findEarlierLiveRevision(
+    history.filter(({ number }) => number <= lastBeforeRelease),
+    live,
+  );
   return ok(earlier === undefined ? null : { currentRevision: live.number, targetRevision: earlier.number });
 };
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { RELEASE_RECORD_ANNOTATION } from '../../../../../src/base/kube/last-release.ts';
 import { loadHelmRollback } from '../../../../../src/releases/whole-release/plan/helm-rollback.ts';
 import { createFakeCluster } from '../../../../fakes/cluster.ts';
 import { object, setUp, toRef } from './fixtures.ts';
@@ -8,9 +9,12 @@ const LIVE = { wasLive: true };
 const FAILED = { wasLive: false };
 const FAILED_ROLLBACK = { wasLive: false, isRollback: true };
 
-// The third column has the revisions at which the chart's two ConfigMaps are in the cluster.
-test.each<[string, object[], [number, number], number[] | string[]]>([
+// The third column has the revisions at which the chart's two ConfigMaps are in the cluster. The last one has those of
+// stable's release record.
+test.each<[string, object[], [number, number], number[] | string[], object?]>([
   ['goes back one revision', [LIVE, LIVE, LIVE], [3, 3], [3, 2]],
+  ['undoes both attempts of a release', [LIVE, LIVE, LIVE, LIVE], [4, 4], [4, 2], { own: 4, earlier: 2 }],
+  ["undoes only the team's later upgrade", [LIVE, LIVE, LIVE, LIVE], [4, 4], [4, 3], { own: 3, earlier: 1 }],
   ['skips a revision that was never live', [LIVE, FAILED, LIVE], [3, 3], [3, 1]],
   ['takes back an upgrade that failed halfway', [LIVE, LIVE, FAILED], [2, 3], [3, 2]],
   ['takes back the last of two failed upgrades', [LIVE, FAILED, FAILED], [3, 3], [3, 1]],
@@ -19,7 +23,7 @@ test.each<[string, object[], [number, number], number[] | string[]]>([
   ['repeats the failed rollback of a failed upgrade', [LIVE, LIVE, FAILED, FAILED_ROLLBACK], [2, 2], [3, 2]],
   ['is rejected after the first revision', [LIVE], [1, 1], ['rollback-no-helm-revision']],
   ['is rejected after a failed install', [FAILED], [1, 1], ['rollback-no-helm-revision']],
-])('a Helm rollback %s', async (_, revisions, [a, b], expected) => {
+])('a Helm rollback %s', async (_, revisions, [a, b], expected, recorded) => {
   const cluster = {
     ...createFakeCluster({ objects: [config('a', a), config('b', b)] }),
     listKinds: async () => ({ kind: 'ok', value: [{ ...toRef('ConfigMap'), isNamespaced: true }] }),
@@ -29,7 +33,10 @@ test.each<[string, object[], [number, number], number[] | string[]]>([
     ok: true,
     value: { ...hooks, number, objects: [config('a', number), config('b', number)] },
   });
-  const { planning, report } = setUp([], {}, { cluster, readRevision, objectsToRestore: new Map() });
+  const record = { via: 'helm', digest: 'd', changes: [], migrations: [], revisions: recorded };
+  const stable = object('Deployment/web');
+  Object.assign(stable.metadata, { annotations: { [RELEASE_RECORD_ANNOTATION]: JSON.stringify(record) } });
+  const { planning, report } = setUp([stable], {}, { cluster, readRevision, objectsToRestore: new Map() });
   const history = revisions.map((fields, index) => ({ number: index + 1, restoredRevision: null, ...fields }));
   const result = await loadHelmRollback(
     planning,
