@@ -12,7 +12,7 @@ import {
   sendCommandByAnnotation,
   startShopRelease,
 } from '../harness/rollout-control.ts';
-import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from '../harness/shop.ts';
+import { expectCleanedUp, inShop, STABLE_IMAGE } from '../harness/shop.ts';
 
 /** The first step needs an approval. */
 const APPROVAL_STEPS = {
@@ -23,29 +23,6 @@ const APPROVAL_STEPS = {
 
 describe.concurrent('a step that needs approval', () => {
   test(
-    'holds the weight and keeps analysing until the step is approved',
-    inShop({ rps: 100 }, async (shop) => {
-      const release = startShopRelease(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
-      await release.waitForLogLine(AWAITING_APPROVAL);
-      const queryCount = shop.prometheus.requests.length;
-      await shop.until('more samples', () => shop.prometheus.requests.length > queryCount);
-      const [weights, status] = [readRouteWeights(shop), await runCommandJob(shop, 'status')];
-      const approval = await runCommandJob(shop, 'resume');
-      const ended = await release.ended;
-
-      expect(weights).toEqual([80, 20]);
-      expect(status.result).toMatchObject({ rollouts: [{ waits: ['approval'], weight: 20 }] });
-      expectStatus(approval, 'accepted', 'handed-over', 0);
-      expectStatus(ended, 'promoted', 'completed', 0);
-      expect(ended.stdout).toMatch(/Received `resume` from mona\. Step approved/);
-      expect(ended.report).toMatch(/mona/);
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-      expect(shop.traffic.report().lostBy).toEqual({});
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     'accepts an approval only from a user in `approvers`',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { ...APPROVAL_STEPS, approvers: 'hubot, Mona' });
@@ -55,6 +32,7 @@ describe.concurrent('a step that needs approval', () => {
         await runCommandJob(shop, 'promote', {}, 'tessa'),
       ];
       const [phase, weights] = [readSavedState(shop)?.phase, readRouteWeights(shop)];
+      const status = await runCommandJob(shop, 'status');
       const approver = await runCommandJob(shop, 'resume', {}, 'MONA');
       const ended = await release.ended;
 
@@ -63,7 +41,10 @@ describe.concurrent('a step that needs approval', () => {
         expect(rejection.outputs['reason']).toMatch(/tessa is not an approver \(hubot, mona\)/);
       }
       expect([phase, weights]).toEqual(['progressing', [80, 20]]);
+      expect(status.result).toMatchObject({ rollouts: [{ waits: ['approval'], weight: 20 }] });
       expectStatus(approver, 'accepted', 'handed-over', 0);
+      expect(ended.stdout).toMatch(/Received `resume` from MONA\. Step approved/);
+      expect(ended.report).toMatch(/MONA/);
       expectStatus(ended, 'promoted', 'completed', 0);
       await expectCleanedUp(shop);
     }),

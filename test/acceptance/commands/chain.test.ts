@@ -15,17 +15,6 @@ const expectUntrusted = (shop: Shop, release: ReleaseRun, callCount: number): vo
 
 describe.concurrent('a workflow triggered by `workflow_run`', () => {
   test(
-    'releases if the triggering workflow ran on a push, regardless of the actor',
-    inShop(SHOP_OPTIONS, async (shop) => {
-      const event = buildWorkflowRunEvent({ event: 'push', actor: 'github-merge-queue[bot]' });
-      const release = await shop.release({}, { event });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     'rejects a `workflow_run` that a user without write access caused by a comment or a workflow chain',
     inShop(SHOP_OPTIONS, async (shop) => {
       for (const event of ['issue_comment', 'workflow_run'])

@@ -3,6 +3,7 @@ import { buildCommentEvent, buildPullRequestEvent, buildPushEvent } from '../../
 import type { Comment } from '../../sandbox/github/index.ts';
 import type { ActionBundleOptions } from '../../sandbox/runner/index.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
+import { readShopStableImage } from '../harness/rollout-control.ts';
 import type { ReleaseRun, Shop, ShopOptions } from '../harness/shop.ts';
 import { expectCleanedUp, GOOD_IMAGE, HEAD_SHA, inShop, onFirstMatchingLine, STABLE_IMAGE } from '../harness/shop.ts';
 
@@ -89,10 +90,6 @@ const expectRefused = (
   expect(listBotReplies(shop).at(-1)).toMatch(replyPattern);
 };
 
-const readStableImage = (shop: Shop): unknown =>
-  (shop.object('Deployment', 'checkout').spec as { template: { spec: { containers: { image: string }[] } } }).template
-    .spec.containers[0]?.image;
-
 describe.concurrent("a comment command on the rollout's pull request", () => {
   test(
     '`/canary abort` aborts the rollout, gets reactions and appears in the report, even after the merge',
@@ -110,7 +107,7 @@ describe.concurrent("a comment command on the rollout's pull request", () => {
       expect(readReportComment(shop)).toMatch(/mona/);
       expect(readReportComment(shop)).not.toContain('@mona');
       expect(shop.traffic.report().lostBy).toEqual({});
-      expect(readStableImage(shop)).toBe(STABLE_IMAGE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       await expectCleanedUp(shop);
     }),
   );
@@ -140,7 +137,7 @@ describe.concurrent("a comment command on the rollout's pull request", () => {
         expect.stringMatching(/already processed/),
       ]);
       expect(ended.outputs, ended.stdout).toMatchObject({ status: 'promoted' });
-      expect(readStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       await expectCleanedUp(shop);
     }),
   );
@@ -253,7 +250,7 @@ describe.concurrent('an untrusted comment', () => {
     'rejects `/canary rollback`, and replies with a link to the workflow that can start it',
     inShop(SHOP_OPTIONS, async (shop) => {
       await shop.release();
-      const [callCount, imageBefore] = [shop.cluster.calls.length, readStableImage(shop)];
+      const [callCount, imageBefore] = [shop.cluster.calls.length, readShopStableImage(shop)];
       const comment = postComment(shop, '/canary rollback');
       const command = await runCommentWorkflow(shop, comment, 'rollback');
       const stranger = postComment(shop, '/canary rollback', 'stranger');
@@ -269,7 +266,7 @@ describe.concurrent('an untrusted comment', () => {
         expect.stringMatching(/role `read`/),
       ]);
       expect(shop.cluster.calls.slice(callCount)).toEqual([]);
-      expect([imageBefore, readStableImage(shop)]).toEqual([GOOD_IMAGE, GOOD_IMAGE]);
+      expect([imageBefore, readShopStableImage(shop)]).toEqual([GOOD_IMAGE, GOOD_IMAGE]);
       expect(shop.github.statuses).toEqual([]);
     }),
   );

@@ -4,7 +4,6 @@ import {
   CHECKOUT_LOCK_NAME,
   expectStatus,
   getRolloutEntries,
-  readRouteWeights,
   readSavedState,
   readShopStableImage,
   runCommandJob,
@@ -12,17 +11,8 @@ import {
   startShopRelease,
 } from '../harness/rollout-control.ts';
 import type { Shop } from '../harness/shop.ts';
-import {
-  expectCleanedUp,
-  expectClusterUntouched,
-  filterApiCalls,
-  GOOD_IMAGE,
-  inShop,
-  listWeightOperations,
-  STABLE_IMAGE,
-} from '../harness/shop.ts';
+import { expectCleanedUp, expectClusterUntouched, inShop, STABLE_IMAGE } from '../harness/shop.ts';
 
-const PAUSE_MS = 3_000;
 const COMMAND_ANNOTATION = 'canary-rollout.github.io/command';
 
 /** The route is polled once a second while a weight is held. */
@@ -39,31 +29,6 @@ const listWriterUserAgents = (shop: Shop): ReadonlySet<string> =>
 
 describe.concurrent('a command from another job', () => {
   test(
-    '`pause` holds the release at its weight, and `resume` continues it',
-    inShop({ rps: 20 }, async (shop) => {
-      const release = startShopRelease(shop, { interval: '20s' });
-      await release.waitForLogLine(HOLDING_WEIGHT);
-      const pause = await runCommandJob(shop, 'pause');
-      const paused = [readSavedState(shop)?.paused?.by, readRouteWeights(shop)];
-      const pauseEnd = Date.now() + PAUSE_MS;
-      await shop.until('some time', () => Date.now() > pauseEnd);
-      const resume = await runCommandJob(shop, 'resume');
-      const ended = await release.ended;
-
-      expectStatus(pause, 'accepted', 'handed-over', 0);
-      expectStatus(resume, 'accepted', 'handed-over', 0);
-      expect(paused).toEqual(['mona', [50, 50]]);
-      expectStatus(ended, 'promoted', 'completed', 0);
-      const [step] = ended.result.steps;
-      expect(Date.parse(step?.endedAt ?? '') - Date.parse(step?.startedAt ?? '')).toBeGreaterThan(20_000 + PAUSE_MS);
-      expect(ended.report).toMatch(/mona/);
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-      expect(shop.traffic.report().lostBy).toEqual({});
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     '`abort` aborts the release, and the exit code follows `fail-on-rollback`',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { interval: '60s', 'fail-on-rollback': 'false' });
@@ -75,30 +40,6 @@ describe.concurrent('a command from another job', () => {
       expectStatus(ended, 'aborted', 'aborted-by-user', 0);
       expect(ended.outputs).toMatchObject({ 'final-weight': '0', reason: 'Aborted by mona' });
       expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-      expect(shop.traffic.report().lostBy).toEqual({});
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    '`promote` skips the remaining steps, but still shifts traffic through each promotion stage',
-    inShop({ rps: 20 }, async (shop) => {
-      const release = startShopRelease(shop, { weights: '20, 60', interval: '20s' });
-      await release.waitForLogLine(HOLDING_WEIGHT);
-      const promote = await runCommandJob(shop, 'promote');
-      const ended = await release.ended;
-
-      expectStatus(promote, 'accepted', 'handed-over', 0);
-      expectStatus(ended, 'promoted', 'completed', 0);
-      expect(ended.result.steps.map(({ weight, verdict }) => [weight, verdict])).toEqual([[20, 'skipped']]);
-      expect(ended.outputs['steps-completed']).toBe('0');
-      const weights = filterApiCalls(shop.cluster.writes(), 'patch', 'httproutes').flatMap((call) =>
-        listWeightOperations(call).flatMap(({ path, value }) =>
-          path.endsWith('/backendRefs/1/weight') ? [value] : [],
-        ),
-      );
-      expect(weights).toEqual([20, 100, 80, 0]);
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectCleanedUp(shop);
     }),

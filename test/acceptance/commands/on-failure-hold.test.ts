@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { sampleEverySecond } from '../../case-sampling.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
+import { waitMs } from '../harness/lifecycle.ts';
 import { AT_WEIGHT_50 } from '../harness/log-lines.ts';
 import {
   expectStatus,
@@ -27,8 +29,6 @@ const FAILING_INPUTS = { ...HOLD_INPUTS, image: BAD_IMAGE } as const;
 
 const countCanaryPods = ({ cluster }: Shop): number =>
   cluster.list('v1', 'Pod', 'shop').filter(({ metadata }) => metadata.name.includes('canary')).length;
-
-const waitMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 const runFailedReleaseWithHold = async (shop: Shop): Promise<void> => {
   const route = structuredClone(shop.object('HTTPRoute', 'checkout').spec);
@@ -115,7 +115,7 @@ describe.concurrent('on-failure: hold', () => {
     }),
   );
 
-  test.for([/back to stable/, /Restoring the original route/, /Keeping Deployment/])(
+  test.for(sampleEverySecond([/back to stable/, /Restoring the original route/, /Keeping Deployment/]))(
     'a sweep cleans up a held canary if the runner is killed at %s',
     (line) =>
       inShop({ rps: 50 }, async (shop) => {

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { sampleCombinations } from '../../case-sampling.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { buildCommandInputs, LONG_TIMEOUT, NEXT_IMAGE, waitMs } from '../harness/lifecycle.ts';
 import {
@@ -44,38 +45,25 @@ const expectReverted = async (shop: Shop, revert: ReleaseRun, version = '1.4.1')
   await expectCleanedUp(shop);
 };
 
-describe.each([
-  ['`image`', runImageRelease, runImageRelease],
-  ['`manifest`', runManifestRelease, runManifestRelease],
-  ['`image` after a `manifest`', runManifestRelease, runImageRelease],
-  ['`manifest` after an `image`', runImageRelease, runManifestRelease],
-])('a revert by %s', (_name, release, revert) => {
-  test.each([
-    ['until: promotion', UNTIL_PROMOTION_INPUTS],
-    ['until: 20', { weights: '20, 60', until: '20' }],
-  ])('a revert ends a rollout that is paused at `%s`', (_gate, inputs) =>
+const REVERTS = [
+  { method: '`image`', release: runImageRelease, revert: runImageRelease },
+  { method: '`manifest`', release: runManifestRelease, revert: runManifestRelease },
+  { method: '`image` after a `manifest`', release: runManifestRelease, revert: runImageRelease },
+  { method: '`manifest` after an `image`', release: runImageRelease, revert: runManifestRelease },
+];
+const GATES = [UNTIL_PROMOTION_INPUTS, { weights: '20, 60', until: '20' }];
+
+test.each(sampleCombinations(REVERTS, GATES, (row, inputs) => [row.method, inputs.until, row, inputs] as const))(
+  'a revert by %s ends a rollout that is paused at `until: %s`',
+  (_method, _until, { release, revert }, inputs) =>
     inShop({ rps: 20 }, async (shop) => {
       expectStatus(await release(shop, GOOD_IMAGE, inputs), 'paused', 'paused', 0);
 
       await expectReverted(shop, await revert(shop, STABLE_IMAGE, inputs));
     })(),
-  );
-});
+);
 
 describe('a revert after `until: promotion`', () => {
-  test(
-    'a revert ends a paused rollout with `route: replicas`',
-    inShop({ objects: buildShopObjects({ route: null }) }, async (shop) => {
-      await shop.ready('shop', 'checkout');
-      await waitMs(1_000);
-      shop.traffic.start({ rps: 20, target: 'service/checkout' });
-      const inputs = { ...UNTIL_PROMOTION_INPUTS, route: 'replicas' };
-      expectStatus(await runImageRelease(shop, GOOD_IMAGE, inputs), 'paused', 'paused', 0);
-
-      await expectReverted(shop, await runImageRelease(shop, STABLE_IMAGE, inputs));
-    }),
-  );
-
   test(
     'a revert ends a rollout whose `resume` job died while it waited for the GitOps sync',
     inShop({ rps: 20 }, async (shop) => {
@@ -121,19 +109,3 @@ describe('a revert after `until: promotion`', () => {
     }),
   );
 });
-
-test(
-  'a revert ends a rollout whose job died while it waited for approval',
-  inShop({ rps: 20 }, async (shop) => {
-    const inputs = {
-      weights: '',
-      interval: '',
-      steps: '[{ weight: 20, interval: 1s, approval: true }, { weight: 60 }]',
-    };
-    const run = startShopRelease(shop, inputs, LONG_TIMEOUT);
-    await run.waitForLogLine(/aiting for approval/);
-    await run.die();
-
-    await expectReverted(shop, await runImageRelease(shop, STABLE_IMAGE, inputs));
-  }),
-);

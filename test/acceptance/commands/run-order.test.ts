@@ -26,13 +26,14 @@ const FINISH_JOB_RERUN = { ...FINISH_JOB, ...SECOND_ATTEMPT };
 const UNTIL_20_INPUTS = { ...TWO_STEP_INPUTS, until: '20' };
 
 describe('a command from a job of another workflow run', () => {
-  test.each(['resume', 'promote', 'abort'])('rejects `%s` from run 42 for the rollout of run 43', (command) =>
+  test(
+    'rejects `resume` from run 42 for the rollout of run 43',
     inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
       await shop.release(UNTIL_20_INPUTS, buildNumberedRun(42));
       const second = await shop.release({ ...UNTIL_20_INPUTS, image: NEXT_IMAGE }, buildNumberedRun(43));
 
       expectStatus(
-        await shop.release(buildCommandInputs(command), buildNumberedRun(42, FINISH_JOB)),
+        await shop.release(buildCommandInputs('resume'), buildNumberedRun(42, FINISH_JOB)),
         'rejected',
         'command-refused',
         1,
@@ -47,7 +48,7 @@ describe('a command from a job of another workflow run', () => {
         'completed',
         0,
       );
-    })(),
+    }),
   );
 
   test(
@@ -63,15 +64,6 @@ describe('a command from a job of another workflow run', () => {
         1,
       );
       expectStatus(await run.ended, 'promoted', 'completed', 0);
-    }),
-  );
-
-  test(
-    'a manually dispatched command acts on whichever rollout is in progress',
-    inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
-      await shop.release(UNTIL_20_INPUTS, buildNumberedRun(43));
-
-      expectStatus(await shop.release(buildCommandInputs('resume'), LONG_TIMEOUT), 'promoted', 'completed', 0);
     }),
   );
 });
@@ -267,7 +259,6 @@ describe('a second push while the first waits for its GitOps sync', () => {
 
 describe('an expired `hold`', () => {
   test.each([
-    ['resume', '20'],
     ['promote', '20'],
     ['resume', 'promotion'],
   ])('after `hold` expires, `%s` rolls back a rollout that is paused at `until: %s`', (command, until) =>

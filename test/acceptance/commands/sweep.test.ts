@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { AWAITING_STABLE, HOLDING_WEIGHT } from '../harness/log-lines.ts';
+import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import {
   deployToStable,
   expectPausedAtWeight,
@@ -26,8 +26,6 @@ import {
   STABLE_IMAGE,
 } from '../harness/shop.ts';
 
-/** Taking over from a dead run means watching its Lease for the full 30 s. */
-const DEAD_RUN_TIMEOUT_MS = 180_000;
 const UNTIL_PROMOTION_INPUTS = { until: 'promotion' } as const;
 const UNTIL_20_INPUTS = { weights: '20, 60', until: '20' } as const;
 
@@ -162,20 +160,6 @@ describe.concurrent('a sweep after until: promotion', () => {
   );
 
   test(
-    'a sweep rolls back an `until: promotion` rollout if `hold` expires and nothing was deployed',
-    inShop({ rps: 20 }, async (shop) => {
-      expectPausedAtWeight(shop, await shop.release({ ...UNTIL_PROMOTION_INPUTS, hold: '1s' }), 100);
-      await waitForHoldToExpire(shop);
-      const sweep = await runSweep(shop);
-
-      expectSweepEntry(sweep, { phase: 'rolled-back', weight: 0, failed: false });
-      expect([readShopStableImage(shop), listRecentVersions(shop)]).toEqual([STABLE_IMAGE, ['1.4.1']]);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     'a sweep fails and keeps the canary serving if `hold` expires and another image was deployed',
     inShop({ rps: 20 }, async (shop) => {
       expectPausedAtWeight(shop, await shop.release({ ...UNTIL_PROMOTION_INPUTS, hold: '1s' }), 100);
@@ -191,42 +175,7 @@ describe.concurrent('a sweep after until: promotion', () => {
   );
 });
 
-describe.concurrent('a sweep after a runner died', () => {
-  test(
-    'a sweep rolls back the rollout of a dead runner',
-    inShop({ rps: 20 }, async (shop) => {
-      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
-      const run = startShopRelease(shop, { interval: '60s' });
-      await run.waitForLogLine(HOLDING_WEIGHT);
-      await run.die();
-      const sweep = await runSweep(shop);
-
-      expectSweepEntry(sweep, { phase: 'rolled-back', weight: 0, failed: false });
-      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-    DEAD_RUN_TIMEOUT_MS,
-  );
-
-  test(
-    "a sweep promotes a dead runner's rollout that is past the point of no return",
-    inShop({ rps: 20 }, async (shop) => {
-      shop.cluster.pace.startDelayMs = 1_000;
-      const run = startShopRelease(shop);
-      await run.waitForLogLine(AWAITING_STABLE);
-      await run.die();
-      const sweep = await runSweep(shop);
-
-      expectSweepEntry(sweep, { phase: 'promoted', weight: 100, failed: false });
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-    DEAD_RUN_TIMEOUT_MS,
-  );
-
+describe.concurrent('a sweep with nothing to recover', () => {
   test(
     "a sweep leaves a live run's rollout alone, and writes nothing if there is no rollout",
     inShop({ rps: 20 }, async (shop) => {

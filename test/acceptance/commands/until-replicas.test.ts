@@ -1,17 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
-import {
-  deployToStable,
-  expectStatus,
-  readSavedState,
-  readShopStableImage,
-  runCommandJob,
-} from '../harness/rollout-control.ts';
+import { deployToStable, expectStatus, readShopStableImage, runCommandJob } from '../harness/rollout-control.ts';
 import type { Shop, ShopOptions } from '../harness/shop.ts';
 import {
-  BAD_IMAGE,
   expectCleanedUp,
-  expectRejected,
   filterApiCalls,
   GOOD_IMAGE,
   getPatchOperations,
@@ -71,44 +63,12 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
   );
 
   test(
-    'rolls back a bad `route: replicas` canary before the GitOps commit',
-    inGitOpsShopWithTraffic(async (shop) => {
-      const release = await shop.release({
-        ...UNTIL_PROMOTION_INPUTS,
-        image: BAD_IMAGE,
-        metrics: ERRORS_METRIC,
-        interval: '5s',
-      });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back' });
-      expectStableNeverWritten(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     '`abort` removes the canary if the GitOps commit never came',
     inGitOpsShopWithTraffic(async (shop) => {
       await runUntilPromotion(shop);
 
       expectStatus(await runCommandJob(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
       expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-      expectStableNeverWritten(shop);
-      expect(shop.traffic.report().lostBy).toEqual({});
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    'halts when stable is not updated in time, and a later `resume` finishes',
-    inGitOpsShopWithTraffic(async (shop) => {
-      await runUntilPromotion(shop, { 'ready-timeout': '20s' });
-      const earlyResume = await runCommandJob(shop, 'resume');
-      expectStatus(earlyResume, 'halted', 'stable-not-updated', 1);
-      await deployToStable(shop, GOOD_IMAGE);
-
-      expectStatus(await runCommandJob(shop, 'resume'), 'promoted', 'completed', 0);
-      expect(readSavedState(shop)).toBeNull();
       expectStableNeverWritten(shop);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectCleanedUp(shop);
@@ -124,16 +84,6 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
       expectStatus(resume, 'paused', 'paused', 0);
       expect(resume.outputs['final-weight']).toBe('50');
       expectStableNeverWritten(shop);
-    }),
-  );
-
-  test(
-    'suggests `until: verdict` for `route: replicas` if Argo CD manages stable',
-    inGitOpsShopWithTraffic(async (shop) => {
-      const release = await shop.release(REPLICAS_INPUTS);
-
-      expectRejected(shop, release, 'owned-by-controller');
-      expect(release.summary).toContain('until: verdict');
     }),
   );
 

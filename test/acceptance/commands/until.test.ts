@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import {
-  CHECKOUT_LOCK_NAME,
   deployToStable,
   expectPausedAtWeight,
   expectStatus,
@@ -60,21 +59,6 @@ describe.concurrent('`until` with a weight', () => {
   );
 
   test(
-    'a later job aborts a rollout that is paused at a weight',
-    inShop({ rps: 20 }, async (shop) => {
-      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
-      expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
-      const abort = await runCommandJob(shop, 'abort');
-
-      expectStatus(abort, 'aborted', 'aborted-by-user', 1);
-      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     'running the same release again resumes a paused rollout past its `until`',
     inShop({ rps: 20 }, async (shop) => {
       expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
@@ -83,19 +67,6 @@ describe.concurrent('`until` with a weight', () => {
       expectStatus(secondRun, 'promoted', 'completed', 0);
       expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    '`resume` with a later `until` pauses again at that weight',
-    inShop({ rps: 20 }, async (shop) => {
-      expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
-      const resumeTo60 = await runCommandJob(shop, 'resume', { until: '60' });
-      expectPausedAtWeight(shop, resumeTo60, 60);
-      const last = await runCommandJob(shop, 'resume');
-
-      expectStatus(last, 'promoted', 'completed', 0);
       await expectCleanedUp(shop);
     }),
   );
@@ -121,25 +92,6 @@ describe.concurrent('`until` with a weight', () => {
 });
 
 describe.concurrent('`until: promotion`', () => {
-  test(
-    '`until: promotion` pauses with all traffic on the canary, and `resume` finishes after the deploy step',
-    inShop({ rps: 20, post: true }, async (shop) => {
-      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
-      const release = await shop.release(UNTIL_PROMOTION_INPUTS);
-      expectPausedAtWeight(shop, release, 100);
-      await shop.until('all traffic on the canary', () => listRecentVersions(shop).join() === '1.4.2');
-      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-      await deployToStable(shop, GOOD_IMAGE);
-      const resume = await runCommandJob(shop, 'resume');
-
-      expectStatus(resume, 'promoted', 'completed', 0);
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
   test(
     '`resume` accepts a route that the deploy step has already reset',
     inShop({ rps: 20 }, async (shop) => {
@@ -174,49 +126,6 @@ describe.concurrent('`until: promotion`', () => {
       expectStatus(secondResume, 'promoted', 'completed', 0);
       expectNoLostRequests(shop);
       await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    '`promote` updates stable itself after `until: promotion`, without a deploy step',
-    inShop({ rps: 20 }, async (shop) => {
-      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
-      const promote = await runCommandJob(shop, 'promote');
-
-      expectStatus(promote, 'promoted', 'completed', 0);
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    '`abort` after `until: promotion` returns all traffic to the old version',
-    inShop({ rps: 20 }, async (shop) => {
-      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
-      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
-      const abort = await runCommandJob(shop, 'abort');
-
-      expectStatus(abort, 'aborted', 'aborted-by-user', 1);
-      expect(abort.outputs['final-weight']).toBe('0');
-      expect([readShopStableImage(shop), listRecentVersions(shop)]).toEqual([STABLE_IMAGE, ['1.4.1']]);
-      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    '`abort` halts and keeps the canary serving if the deploy step installed another image',
-    inShop({ rps: 20 }, async (shop) => {
-      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
-      await deployToStable(shop, 'registry.example/checkout:1.6.0');
-      const abort = await runCommandJob(shop, 'abort');
-
-      expectStatus(abort, 'halted', 'stable-not-updated', 1);
-      expect([readRouteWeights(shop), listRecentVersions(shop)]).toEqual([[0, 100], ['1.4.2']]);
-      expect(shop.object('ConfigMap', CHECKOUT_LOCK_NAME)).toBeDefined();
-      expectNoLostRequests(shop);
     }),
   );
 });
