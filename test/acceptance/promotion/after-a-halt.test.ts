@@ -55,12 +55,13 @@ describe.each(STABLE_STATES)('a halted promotion whose stable %s', (_state, chan
       await expectStableServing(shop, image);
     }),
   );
+});
 
+describe('a halted promotion', () => {
   test(
     'a halted promotion does not block the next release',
     inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
       await runUntilHalted(shop);
-      await changeStable(shop);
 
       expectStatus(
         await shop.release({ ...TWO_STEP_INPUTS, image: NEXT_IMAGE }, buildNumberedRun(43)),
@@ -71,9 +72,7 @@ describe.each(STABLE_STATES)('a halted promotion whose stable %s', (_state, chan
       await expectStableServing(shop, NEXT_IMAGE);
     }),
   );
-});
 
-describe('a halted promotion', () => {
   test(
     '`abort` restores a whole pod template from the old ReplicaSet after a halt',
     inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {

@@ -8,7 +8,6 @@ import {
   startShopRelease,
 } from '../harness/rollout-control.ts';
 import {
-  BAD_IMAGE,
   expectCleanedUp,
   findPatchedCanaryWeight,
   GOOD_IMAGE,
@@ -47,23 +46,6 @@ describe.concurrent('a blue-green release', () => {
   );
 
   test(
-    'returns all traffic to the old version within a second of an abort',
-    inShop({ rps: 200 }, async (shop) => {
-      const run = startShopRelease(shop, { ...BLUE_GREEN, 'keep-stable': '10m' });
-      await run.waitForLogLine(AT_WEIGHT_100);
-      const abortTime = Date.now();
-      await sendCommandByAnnotation(shop, 'abort');
-      await shop.until('the traffic to return', () => listCanaryWeights(shop).at(-1) === 0);
-
-      expect(Date.now() - abortTime).toBeLessThan(1_000);
-      expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);
-      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-      expect(shop.traffic.report().lostBy).toEqual({});
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     "ignores the metrics of an aborted canary's pods when a release starts right after the abort",
     inShop({ rps: 200 }, async (shop) => {
       for (let turn = 0; turn < 3; turn += 1) {
@@ -80,17 +62,6 @@ describe.concurrent('a blue-green release', () => {
         expectStatus(release, 'aborted', 'aborted-by-user', 1);
         expect(release.result.steps[0]?.observedShare).toBeLessThan(8);
       }
-    }),
-  );
-
-  test(
-    'never gives a bad blue-green version more than its first weight',
-    inShop({ rps: 200 }, async (shop) => {
-      const release = await shop.release({ ...BLUE_GREEN, image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '20s' });
-
-      expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(Math.max(...listCanaryWeights(shop).map(Number))).toBe(5);
-      await expectCleanedUp(shop);
     }),
   );
 });

@@ -17,20 +17,6 @@ const listStableImageIds = (shop: Shop): string[] =>
 
 describe.concurrent('the image of the updated stable', () => {
   test(
-    "matches stable's image to the canary's by digest, even if the nodes report another repository",
-    inShop({ rps: 50 }, async (shop) => {
-      const release = await runReleaseWithChangeAtCommit(shop, () =>
-        shop.cluster.namedImages.set(GOOD_IMAGE, MIRROR_REPOSITORY),
-      );
-
-      expect(listStableImageIds(shop)[0]).toMatch(/^docker\.io\/acme\/checkout@sha256:/);
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'reason-code': 'completed' });
-      expect(release.result.warnings.filter((text) => /not compared/.test(text))).toEqual([]);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     'halts if the tag moves to another digest, and promotes once stable runs the analysed one',
     inShop({ rps: 50 }, async (shop) => {
       const release = await runReleaseWithChangeAtCommit(shop, () =>

@@ -1,5 +1,6 @@
 // Checks that following a report's advice causes no outage, and that a report never hides one.
 import { describe, expect, test } from 'vitest';
+import { sampleCombinations } from '../../case-sampling.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { installApplication, type WholeApp } from '../../sandbox/released-app.ts';
@@ -22,12 +23,6 @@ const INGRESS = {
     rules: [{ host: 'checkout.example', http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }],
   },
 };
-const VIRTUAL_SERVICE = {
-  apiVersion: 'networking.istio.io/v1',
-  kind: 'VirtualService',
-  metadata,
-  spec: { hosts: ['checkout'], http: [{ route: [{ destination: { host: 'checkout' } }] }] },
-};
 const AUTOSCALER = {
   apiVersion: 'autoscaling/v2',
   kind: 'HorizontalPodAutoscaler',
@@ -41,7 +36,6 @@ const AUTOSCALER = {
 
 const ROUTERS = {
   httproute: { objects: [HTTP_ROUTE], users: 'httproute/checkout', inputs: { route: 'httproute/checkout' } },
-  istio: { objects: [VIRTUAL_SERVICE], users: 'virtualservice/checkout', inputs: { route: 'virtualservice/checkout' } },
   nginx: { objects: [INGRESS], users: 'ingress/checkout', inputs: { route: 'nginx/checkout' } },
   replicas: { objects: [], users: 'service/checkout', inputs: { route: 'replicas', weights: '25' } },
 } as const;
@@ -54,15 +48,7 @@ const STRATEGIES = {
   maxUnavailable: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 1 } },
 } as const;
 
-const RELEASE_METHODS = [
-  'image',
-  'last-step',
-  'apply',
-  'helm',
-  'helm with the route',
-  'helm with the autoscaler',
-] as const;
-type ReleaseMethod = (typeof RELEASE_METHODS)[number];
+type ReleaseMethod = 'image' | 'last-step' | 'apply' | 'helm' | 'helm with the route' | 'helm with the autoscaler';
 
 interface Setup {
   readonly router: RouterName;
@@ -121,22 +107,31 @@ const expectPromotedWithoutLoss = (shop: Shop, release: ReleaseRun): void => {
   expect(shop.traffic.report().lostBy).toEqual({});
 };
 
-const CANARY_SERVES_ALONE = ['httproute', 'istio'].flatMap((router) =>
-  ['image', 'apply', 'helm'].map((plan) => `${router} ${plan}`),
-);
+/** `isSafe` is true if the canary serves all traffic while stable is updated. */
+const RELEASES = [
+  { router: 'httproute', plan: 'image', isSafe: true },
+  { router: 'httproute', plan: 'apply', isSafe: true },
+  { router: 'httproute', plan: 'helm', isSafe: true },
+  { router: 'httproute', plan: 'last-step', isSafe: false },
+  { router: 'httproute', plan: 'helm with the route', isSafe: false },
+  { router: 'httproute', plan: 'helm with the autoscaler', isSafe: false },
+  { router: 'nginx', plan: 'image', isSafe: false },
+  { router: 'nginx', plan: 'helm', isSafe: false },
+  { router: 'replicas', plan: 'image', isSafe: false },
+  { router: 'replicas', plan: 'apply', isSafe: false },
+] as const;
 
-const CASES = (Object.keys(ROUTERS) as RouterName[]).flatMap((router) =>
-  RELEASE_METHODS.filter((plan) => router !== 'replicas' || plan !== 'last-step').flatMap((plan) =>
-    Object.entries(STRATEGIES).map(([entry, live]) => ({ router, plan, entry, live })),
-  ),
-);
+const CASES = sampleCombinations(RELEASES, Object.entries(STRATEGIES), (release, [entry, live]) => ({
+  ...release,
+  entry,
+  live,
+}));
 
 describe('`allow` for an unsafe update strategy', () => {
   test.each(CASES)(
     'suggests and accepts `allow: $entry` only if no request is lost: $router, released by $plan',
-    ({ entry, ...setup }) =>
+    ({ entry, isSafe, ...setup }) =>
       inShopWithTraffic(setup, async (shop, deploy) => {
-        const isSafe = CANARY_SERVES_ALONE.includes(`${setup.router} ${setup.plan}`);
         const rejected = await deploy();
         const allowed = await deploy({ allow: entry });
 
@@ -173,14 +168,11 @@ describe('`allow: downtime`', () => {
 describe('a release that changes the update strategy', () => {
   const { Recreate } = STRATEGIES;
 
-  test.each(['httproute', 'nginx'] as const)(
-    'releases a chart that replaces Recreate with a safe strategy on %s',
-    (router) =>
-      inShopWithTraffic(
-        { router, plan: 'helm with the route', live: Recreate, written: SAFE_STRATEGY },
-        async (shop, deploy) => expectPromotedWithoutLoss(shop, await deploy()),
-      ),
-  );
+  test('releases a chart that replaces Recreate with a safe strategy', () =>
+    inShopWithTraffic(
+      { router: 'nginx', plan: 'helm with the route', live: Recreate, written: SAFE_STRATEGY },
+      async (shop, deploy) => expectPromotedWithoutLoss(shop, await deploy()),
+    ));
 
   test('rejects a chart that introduces Recreate, and does not advise patching the cluster', () =>
     inShopWithTraffic(

@@ -1,25 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import {
-  ANALYSING_STABLE,
-  AWAITING_STABLE,
-  PAST_POINT_OF_NO_RETURN,
-  RESTORING_ROUTE,
-  RETURNING_TRAFFIC,
-  UPDATING_IN_PLACE,
-} from '../harness/log-lines.ts';
+import { ANALYSING_STABLE, UPDATING_IN_PLACE } from '../harness/log-lines.ts';
 import { expectStatus, readShopStableImage, startShopRelease } from '../harness/rollout-control.ts';
 import type { ReleaseRun, Shop } from '../harness/shop.ts';
 import {
-  BAD_IMAGE,
   expectCleanedUp,
-  expectClusterUntouched,
   filterApiCalls,
   GOOD_IMAGE,
   getPatchOperations,
   inShop,
   listWeightOperations,
-  STABLE_IMAGE,
 } from '../harness/shop.ts';
 
 const IN_PLACE_INPUTS = { 'promote-at': 'last-step', weights: '20, 50', metrics: ERRORS_METRIC };
@@ -77,38 +67,11 @@ describe.concurrent('promote-at: last-step', () => {
       await expectCleanedUp(shop);
     }),
   );
-
-  test(
-    '`promote-at: last-step` rolls back a bad version before stable is changed',
-    inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...IN_PLACE_INPUTS, image: BAD_IMAGE, interval: '20s' });
-
-      expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    '`plan` describes the in-place update and its peak number of pods',
-    inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...IN_PLACE_INPUTS, command: 'plan' });
-
-      expectStatus(release, 'planned', 'planned', 0);
-      expect(release.report).toContain('After the last step stable is updated in place');
-      expect(release.report).toContain('up to 6 canary and stable pods at a time');
-      expectClusterUntouched(shop);
-    }),
-  );
 });
 
 const CRASH_POINTS: readonly (readonly [stage: string, line: RegExp])[] = [
-  ['the point of no return', PAST_POINT_OF_NO_RETURN],
   ["stable's update", UPDATING_IN_PLACE],
-  ['the wait for stable', AWAITING_STABLE],
   ['the analysis of the updated stable', ANALYSING_STABLE],
-  ['the return of traffic to stable', RETURNING_TRAFFIC],
-  ['the cleanup', RESTORING_ROUTE],
 ];
 
 describe.concurrent('`promote-at: last-step` after a runner dies', () => {

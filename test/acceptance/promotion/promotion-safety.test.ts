@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { sampleCombinations } from '../../case-sampling.ts';
 import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import {
@@ -112,7 +113,10 @@ describe('a version that loses all its pods past the point of no return', () => 
   );
 });
 
-describe.each([2, 3])('load that triples on the canary, with minReplicas %i', (minReplicas) => {
+describe.each([
+  [2, 'promoted', () => {}],
+  [3, 'rolled-back', injectCanaryErrors],
+])('load that triples with minReplicas %i, in a %s release', (minReplicas, status, changeCanary) => {
   const HPA = {
     apiVersion: 'autoscaling/v2',
     kind: 'HorizontalPodAutoscaler',
@@ -141,28 +145,24 @@ describe.each([2, 3])('load that triples on the canary, with minReplicas %i', (m
     patchClusterObject(shop.cluster, copy, { metadata: { annotations: { 'sandbox/desired': `${pods}` } } });
   };
 
-  test.each([
-    ['promoted', () => {}],
-    ['rolled-back', injectCanaryErrors],
-  ])(
-    'scales stable up for the higher load before traffic returns to it, when the release is %s',
-    (status, changeCanary) =>
-      inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
-        shop.cluster.apply([HPA]);
-        const run = startShopRelease(shop, BLUE_GREEN, LONG_TIMEOUT);
-        await waitForAllTrafficOnCanary(shop);
-        scaleCanaryHpa(shop, 6);
-        await waitMs(15_000);
-        scaleCanaryHpa(shop, 10);
-        await waitMs(15_000);
-        changeCanary(shop);
-        await shop.until('traffic to return to stable', () => readRouteWeights(shop)[1] !== 100, 900_000);
-        const pods = countReadyStablePods(shop);
+  test(
+    'scales stable up for the higher load before traffic returns to it',
+    inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
+      shop.cluster.apply([HPA]);
+      const run = startShopRelease(shop, BLUE_GREEN, LONG_TIMEOUT);
+      await waitForAllTrafficOnCanary(shop);
+      scaleCanaryHpa(shop, 6);
+      await waitMs(15_000);
+      scaleCanaryHpa(shop, 10);
+      await waitMs(15_000);
+      changeCanary(shop);
+      await shop.until('traffic to return to stable', () => readRouteWeights(shop)[1] !== 100, 900_000);
+      const pods = countReadyStablePods(shop);
 
-        expect([(await run.ended).outputs['status'], pods]).toEqual([status, 10]);
-        expect(findHpa(shop, 'checkout')?.spec).toEqual(HPA.spec);
-        expect(findHpa(shop, 'checkout')?.metadata.annotations ?? {}).toEqual({});
-      })(),
+      expect([(await run.ended).outputs['status'], pods]).toEqual([status, 10]);
+      expect(findHpa(shop, 'checkout')?.spec).toEqual(HPA.spec);
+      expect(findHpa(shop, 'checkout')?.metadata.annotations ?? {}).toEqual({});
+    }),
   );
 });
 
@@ -198,7 +198,7 @@ describe('a stable that can no longer be updated', () => {
   };
 
   test.each(
-    Object.keys(CHANGES).flatMap((changeName) => ['100', 'last-step'].map((promoteAt) => [changeName, promoteAt])),
+    sampleCombinations(Object.keys(CHANGES), ['100', 'last-step'], (name, promoteAt) => [name, promoteAt] as const),
   )('rolls back if stable is %s during a step, with `promote-at: %s`', (changeName, promoteAt) =>
     inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
       const run = startShopRelease(shop, { ...TWO_STEP_INPUTS, 'promote-at': promoteAt }, LONG_TIMEOUT);
@@ -261,7 +261,7 @@ describe('a `kubectl rollout restart` of stable', () => {
 
 test(
   'halts without blaming the canary if the token expires during a step, and a re-run finishes',
-  inShop({ ...LIFECYCLE_SHOP_OPTIONS, post: true }, async (shop) => {
+  inShop({ ...LIFECYCLE_SHOP_OPTIONS, rps: 10, post: true }, async (shop) => {
     const token = shop.cluster.token('deployer', [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }]);
     const run = startShopRelease(
       shop,

@@ -77,24 +77,16 @@ describe.concurrent('skip-analysis', () => {
   );
 
   test(
-    '`skip-analysis` releases a hotfix while stable is not ready',
+    '`skip-analysis` releases a hotfix while stable is not ready, and warns',
     inShop({}, async (shop) => {
       await makeStableUnready(shop);
 
       expectStatus(await shop.release({}, { timeoutMs: 600_000 }), 'rejected', 'stable-not-healthy', 1);
-      expectStatus(await shop.release({ 'skip-analysis': 'true' }), 'promoted', 'completed', 0);
+      const hotfix = await shop.release({ ...SLOW_RELEASE_INPUTS, 'skip-analysis': 'true' });
+      expectStatus(hotfix, 'promoted', 'completed', 0);
+      expectFinding(hotfix, 'analysis-skipped', 'warning');
       expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    'warns when `skip-analysis` releases a new version',
-    inShop({}, async (shop) => {
-      const release = await shop.release({ ...SLOW_RELEASE_INPUTS, 'skip-analysis': 'true' });
-      expectStatus(release, 'promoted', 'completed', 0);
-      expectFinding(release, 'analysis-skipped', 'warning');
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
     }),
   );
 });

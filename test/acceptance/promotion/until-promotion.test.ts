@@ -3,7 +3,9 @@ import { buildCommandInputs, buildNumberedRun, NEXT_IMAGE } from '../harness/lif
 import {
   deployToStable,
   expectStatus,
+  readLockHolder,
   readRouteWeights,
+  readSavedState,
   readShopStableImage,
   runCommandJob,
   startShopRelease,
@@ -48,8 +50,8 @@ describe('`until: promotion` on a Deployment that Argo CD manages', () => {
   );
 
   test(
-    '`resume` cannot replace the gate with a weight',
-    inShop(UNDER_ARGO_CD, async (shop) => {
+    '`on-cancel: keep` pauses at the weight, and `resume` cannot replace the gate with a weight',
+    inShop({ ...UNDER_ARGO_CD, post: true }, async (shop) => {
       const run = startShopRelease(shop, {
         ...UNTIL_PROMOTION,
         weights: '20, 50',
@@ -57,8 +59,15 @@ describe('`until: promotion` on a Deployment that Argo CD manages', () => {
         'on-cancel': 'keep',
       });
       await run.waitForLogLine(/Canary weight is 20%/);
-      await run.cancel();
+      const cancelled = await run.cancel();
 
+      expectStatus(cancelled, 'paused', 'cancelled', 0);
+      expect(cancelled.post?.code).toBe(0);
+      expect([readRouteWeights(shop), readLockHolder(shop), readSavedState(shop)?.phase]).toEqual([
+        [80, 20],
+        '',
+        'left',
+      ]);
       expectStatus(await runCommandJob(shop, 'resume', { until: '50' }), 'rejected', 'command-refused', 1);
     }),
   );

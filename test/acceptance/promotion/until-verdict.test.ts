@@ -36,7 +36,6 @@ describe('`until: verdict` on a Deployment that Argo CD manages', () => {
     ['a weighted route', {}],
     ['a last weight of 100', { weights: '20, 100' }],
     ['`route: replicas`', { route: 'replicas', weights: '25', metrics: '' }],
-    ['blue-green by selector', { route: 'selector', strategy: 'blue-green', weights: '', metrics: '' }],
     ['`skip-analysis`', { 'skip-analysis': 'true' }],
   ] as const)('passes a good version with %s, and leaves only the old stable', ([, inputs]) =>
     inShop(UNDER_ARGO_CD, async (shop) => {

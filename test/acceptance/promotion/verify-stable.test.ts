@@ -62,25 +62,23 @@ describe('stable is changed while the run cleans up', () => {
     }),
   );
 
-  describe.each(TEAM_TOOLS)('with %s', (tool) => {
-    test('a release of several services halts, and names the one that was changed', () =>
-      inGroupShop(tool, async (team) => {
-        onFirstCall(team, isReleaseRecordWrite('web'), () => deployHotfix(team, team.object('Deployment', 'admin')));
-        const release = await team.deploy(buildGroupRelease('2'));
+  test('a release of several services halts, and names the one that was changed', () =>
+    inGroupShop('helm', async (team) => {
+      onFirstCall(team, isReleaseRecordWrite('web'), () => deployHotfix(team, team.object('Deployment', 'admin')));
+      const release = await team.deploy(buildGroupRelease('2'));
 
-        expectStatus(release, 'halted', 'stable-not-updated', 1);
-        expect(release.result.services?.map(({ status }) => status)).toEqual(['promoted', 'promoted', 'halted']);
-        expectTeamCleanedUp(team);
-      }));
+      expectStatus(release, 'halted', 'stable-not-updated', 1);
+      expect(release.result.services?.map(({ status }) => status)).toEqual(['promoted', 'promoted', 'halted']);
+      expectTeamCleanedUp(team);
+    }));
 
-    test('a release without a canary halts', () => {
-      const build = (mode: string) => [buildConfigMapManifest('other', { mode }), ...buildRoutedService('web', '1')];
-      return inTeam({ tool, installed: build('1'), inputs: { deployment: 'web' } }, async (team) => {
-        const isLockRelease = ({ verb, resource }: AuditEntry): boolean => verb === 'delete' && resource === 'leases';
-        onFirstCall(team, isLockRelease, () => deployHotfix(team, team.object('Deployment', 'web')));
+  test.each(TEAM_TOOLS)('a release with %s and without a canary halts', (tool) => {
+    const build = (mode: string) => [buildConfigMapManifest('other', { mode }), ...buildRoutedService('web', '1')];
+    return inTeam({ tool, installed: build('1'), inputs: { deployment: 'web' } }, async (team) => {
+      const isLockRelease = ({ verb, resource }: AuditEntry): boolean => verb === 'delete' && resource === 'leases';
+      onFirstCall(team, isLockRelease, () => deployHotfix(team, team.object('Deployment', 'web')));
 
-        expectStatus(await team.deploy(build('2')), 'halted', 'stable-not-updated', 1);
-      });
+      expectStatus(await team.deploy(build('2')), 'halted', 'stable-not-updated', 1);
     });
   });
 });

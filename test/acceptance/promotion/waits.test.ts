@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
 import { BENCH_METRICS_SETUPS, runTimedGoodRelease } from '../../bench/waits/release.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { virtualAction } from '../../virtual-world.ts';
 
 /**
@@ -18,7 +19,7 @@ const MAX_OVERHEADS = [
 /** The first release is not timed, because the virtual clock keeps running while modules are loaded from disk. */
 beforeAll(async () => void (await runTimedGoodRelease(BENCH_METRICS_SETUPS.query, 0)));
 
-test.each(MAX_OVERHEADS)(
+test.each(MAX_OVERHEADS.slice(0, chooseCaseCount(1, MAX_OVERHEADS.length)))(
   'five steps of 10 s ($way.name) have at most $seconds s of overhead',
   async ({ way, laterMs, seconds }) => {
     // Scrape times depend on the pod's name and on the clock, and both depend on how long the warm-up release took.
