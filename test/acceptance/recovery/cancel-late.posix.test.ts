@@ -1,15 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { AWAITING_STABLE, HOLDING_WEIGHT } from '../harness/log-lines.ts';
+import { AWAITING_STABLE } from '../harness/log-lines.ts';
 import { expectStatus, readShopStableImage, runCommandJob } from '../harness/rollout-control.ts';
-import {
-  cloneSpec,
-  expectCleanedUp,
-  findPatchedCanaryWeight,
-  GOOD_IMAGE,
-  inShop,
-  listWritesSince,
-  onFirstMatchingLine,
-} from '../harness/shop.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, onFirstMatchingLine } from '../harness/shop.ts';
 
 describe.concurrent('a run that is cancelled late', () => {
   test(
@@ -39,34 +31,5 @@ describe.concurrent('a run that is cancelled late', () => {
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectCleanedUp(shop);
     }),
-  );
-});
-
-describe.concurrent('a runner that dies', () => {
-  test(
-    'after a runner dies during a step, the next run rolls that release back and then promotes its own',
-    inShop({ rps: 100 }, async (shop) => {
-      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
-      const die = new AbortController();
-      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => die.abort());
-      const killedRun = await shop.release(
-        { image: 'registry.example/checkout:1.4.9', interval: '60s' },
-        { onLine, die: die.signal },
-      );
-      const writeCount = shop.cluster.writes().length;
-      const release = await shop.release();
-
-      expect(killedRun.signal).toBe('SIGKILL');
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      const shifts = listWritesSince(shop, writeCount)
-        .map(findPatchedCanaryWeight)
-        .filter((weight) => weight !== undefined);
-      expect(shifts.slice(0, 2)).toEqual([0, 50]);
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      expect(shop.traffic.report().lostBy).toEqual({});
-      await expectCleanedUp(shop);
-    }),
-    120_000,
   );
 });

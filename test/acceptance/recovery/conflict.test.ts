@@ -102,22 +102,6 @@ describe.concurrent('another writer during a release', () => {
     }),
   );
 
-  test(
-    'rolls back if another writer changes the weights during a step',
-    inShop({ rps: 50 }, async (shop) => {
-      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => editRouteRules(shop, withOverwrittenWeights));
-      const release = await shop.release({ interval: '30s' }, { onLine });
-
-      expect(release.outputs, release.stdout).toMatchObject({
-        status: 'rolled-back',
-        'reason-code': 'route-changed',
-        'final-weight': '0',
-      });
-      expect(readRouteRules(shop)[0]?.backendRefs.map(({ name }) => name)).toEqual(['checkout']);
-      await expectCleanedUp(shop);
-    }),
-  );
-
   test.each([
     ['changes the weights', 'just before the next weight is set', SETTING_WEIGHT_50, withOverwrittenWeights],
     ['removes the canary backend', 'before its first weight', SETTING_WEIGHT_20, withoutCanaryBackend],
@@ -179,7 +163,7 @@ describe.concurrent('another writer during a release', () => {
 
 describe.concurrent('two concurrent releases', () => {
   test(
-    'rejects a second release of the same Deployment, and links to the run that holds the lock',
+    'rejects a second release of the same Deployment, and names the run, step and start time of the lock holder',
     inShop({}, async (shop) => {
       const stop = new AbortController();
       const second: { release?: ReturnType<Shop['release']> } = {};
@@ -195,6 +179,8 @@ describe.concurrent('two concurrent releases', () => {
       expect(rejected?.outputs['reason']).toContain(
         `${shop.github.serverUrl}/acme/checkout/actions/runs/4711/attempts/1`,
       );
+      expect(rejected?.outputs['reason']).toMatch(/since \d{4}-\d\d-\d\dT\d\d:\d\d/);
+      expect(rejected?.outputs['reason']).toMatch(/step 1|50%/);
       expect(rejected?.code).toBe(1);
       expect(new Set(shop.cluster.writes().map(({ userAgent }) => userAgent)).size).toBe(1);
     }),

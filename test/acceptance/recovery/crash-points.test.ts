@@ -73,7 +73,7 @@ describe.concurrent('a runner that dies', () => {
     DEAD_RUN_TIMEOUT_MS,
   );
 
-  test.each(['restore-route', 'remove-canary', 'remove-service', 'unclaim'])(
+  test.each(sampleEverySecond(['restore-route', 'remove-canary', 'remove-service', 'unclaim']))(
     'a sweep finishes a rollback whose runner died at the first write of %s',
     (stage) =>
       withRecoveryChecks(async (shop) => {

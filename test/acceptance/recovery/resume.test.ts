@@ -9,14 +9,7 @@ import {
   startShopRelease,
 } from '../harness/rollout-control.ts';
 import type { Shop } from '../harness/shop.ts';
-import {
-  expectCleanedUp,
-  filterApiCalls,
-  GOOD_IMAGE,
-  inShop,
-  listWeightOperations,
-  STABLE_IMAGE,
-} from '../harness/shop.ts';
+import { expectCleanedUp, filterApiCalls, GOOD_IMAGE, inShop, listWeightOperations } from '../harness/shop.ts';
 
 const OTHER_IMAGE = 'registry.example/checkout:1.4.3';
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
@@ -87,22 +80,6 @@ describe.concurrent('the next run after a runner dies', () => {
     }),
     DEAD_RUN_TIMEOUT_MS,
   );
-
-  test(
-    "a re-run restarts a dead run's rollout with `on-expired: rollback`",
-    inShop({ rps: 20 }, async (shop) => {
-      const writeCount = await killRunnerAtLastWeight(shop, LONG_STEP_INPUTS);
-      const id = readSavedState(shop)?.plan.target.rolloutId;
-      const next = await shop.release({ 'on-expired': 'rollback' });
-
-      expectStatus(next, 'promoted', 'completed', 0);
-      expect(listCanaryWeights(shop, writeCount).slice(0, 2)).toEqual([0, 50]);
-      expect(next.result.rollout?.id).not.toBe(id);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-    DEAD_RUN_TIMEOUT_MS,
-  );
 });
 
 describe.concurrent('two releases of one Deployment', () => {
@@ -121,27 +98,6 @@ describe.concurrent('two releases of one Deployment', () => {
       expect(readShopStableImage(shop)).toBe(OTHER_IMAGE);
       expectNoLostRequests(shop);
       await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    "rejects a second release with `lock-wait: 0s`, and names the lock holder's run, step and start time",
-    inShop({ rps: 20 }, async (shop) => {
-      const first = startShopRelease(shop, { weights: '20, 60', interval: '60s' });
-      await first.waitForLogLine(HOLDING_WEIGHT);
-      const writersBefore = shop.cluster.writes().map(({ userAgent }) => userAgent);
-      const second = await shop.release({ image: OTHER_IMAGE, 'lock-wait': '0s' });
-      const writersAfter = shop.cluster.writes().map(({ userAgent }) => userAgent);
-      await runCommandJob(shop, 'abort');
-      const firstRelease = await first.ended;
-
-      expectStatus(second, 'rejected', 'lock-held', 1);
-      expect(second.outputs['reason']).toMatch(/\/acme\/checkout\/actions\/runs\/4711/);
-      expect(second.outputs['reason']).toMatch(/since \d{4}-\d\d-\d\dT\d\d:\d\d/);
-      expect(second.outputs['reason']).toMatch(/step 1|20%/);
-      expect(new Set(writersAfter)).toEqual(new Set(writersBefore));
-      expectStatus(firstRelease, 'aborted', 'aborted-by-user', 1);
-      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
   );
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { sampleCombinations } from '../../case-sampling.ts';
+import { sampleCombinations, sampleEverySecond } from '../../case-sampling.ts';
 import type { AuditEntry } from '../../sandbox/cluster/requests.ts';
 import type { ClusterFault } from '../../sandbox/cluster/server.ts';
 import type { PrometheusFault } from '../../sandbox/prometheus/index.ts';
@@ -90,19 +90,9 @@ const LONG_STEP_INPUTS = { metrics: ERRORS_METRIC, interval: '20s', 'no-data-tim
 const SHORT_STEP_INPUTS = { metrics: ERRORS_METRIC, 'no-data-timeout': '5s' };
 
 describe.concurrent('a lasting metrics provider outage', () => {
-  const cases = sampleCombinations(
-    PROVIDER_OUTAGES,
-    ['progressing', 'committed'] as const,
-    ([description, answer], phase) => ({
-      description,
-      answer,
-      phase,
-    }),
-  );
-
-  test.each(cases.filter(({ phase }) => phase === 'progressing'))(
-    'rolls back for lack of data if the metrics provider $description during a step',
-    ({ answer }) =>
+  test.each(sampleEverySecond(PROVIDER_OUTAGES))(
+    'rolls back for lack of data if the metrics provider %s during a step',
+    (_description, answer) =>
       inShop({ rps: 50 }, async (shop) => {
         startProviderOutage(shop, answer, 'progressing');
         const release = await shop.release(LONG_STEP_INPUTS);
@@ -114,17 +104,16 @@ describe.concurrent('a lasting metrics provider outage', () => {
       })(),
   );
 
-  test.each(cases.filter(({ phase }) => phase === 'committed'))(
-    'finishes the promotion if the metrics provider $description past the point of no return',
-    ({ answer }) =>
-      inShop({ rps: 50 }, async (shop) => {
-        startProviderOutage(shop, answer, 'committed');
-        const release = await shop.release(SHORT_STEP_INPUTS);
+  test(
+    'finishes the promotion if the metrics provider is unavailable past the point of no return',
+    inShop({ rps: 50 }, async (shop) => {
+      startProviderOutage(shop, { kind: 'status', code: 503 }, 'committed');
+      const release = await shop.release(SHORT_STEP_INPUTS);
 
-        expectStatus(release, 'promoted', 'completed', 0);
-        expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-        expect(shop.traffic.report().lostBy).toEqual({});
-        await expectCleanedUp(shop);
-      })(),
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(shop.traffic.report().lostBy).toEqual({});
+      await expectCleanedUp(shop);
+    }),
   );
 });

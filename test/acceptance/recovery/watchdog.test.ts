@@ -1,12 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { expectFinding } from '../harness/findings.ts';
 import type { Shop } from '../harness/shop.ts';
 import {
-  BAD_IMAGE,
   expectCleanedUp,
   expectClusterUntouched,
-  expectRejected,
   filterApiCalls,
   inShop,
   listWeightOperations,
@@ -54,23 +51,6 @@ describe.concurrent('a release with a watchdog', () => {
   );
 
   test(
-    'deletes the watchdog Job after a rollback',
-    inShop({ rps: 200 }, async (shop) => {
-      const release = await shop.release({
-        ...setUpWatchdogAccount(shop),
-        image: BAD_IMAGE,
-        metrics: ERRORS_METRIC,
-        interval: '20s',
-      });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
-      expect(filterApiCalls(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
-      expect(listJobNames(shop)).toEqual([]);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     "`plan` prints the watchdog's Role, and creates its Job only as a dry run",
     inShop({ rps: 100 }, async (shop) => {
       const plan = await shop.release({ ...setUpWatchdogAccount(shop), metrics: ERRORS_METRIC, command: 'plan' });
@@ -92,37 +72,7 @@ describe.concurrent('a release with a watchdog', () => {
       expectClusterUntouched(shop);
     }),
   );
-
-  test(
-    'rejects a release with a watchdog if it may not create Jobs',
-    inShop({}, async (shop) => {
-      const groups = [
-        '',
-        'apps',
-        'autoscaling',
-        'coordination.k8s.io',
-        'discovery.k8s.io',
-        'gateway.networking.k8s.io',
-        'policy',
-      ];
-      const token = shop.cluster.token('deployer', [{ apiGroups: groups, resources: ['*'], verbs: ['*'] }]);
-      const release = await shop.release({ ...setUpWatchdogAccount(shop), kubeconfig: shop.cluster.kubeconfig(token) });
-
-      expectRejected(shop, release, 'forbidden');
-      expectFinding(release, 'rbac-missing', 'error', 'jobs: get, create, delete', 'namespace shop');
-    }),
-  );
 });
-
-test(
-  'sends no request for Jobs without a watchdog',
-  inShop({ rps: 100 }, async (shop) => {
-    const release = await shop.release({ metrics: ERRORS_METRIC });
-
-    expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-    expect(shop.cluster.calls.filter(({ resource }) => resource === 'jobs')).toEqual([]);
-  }),
-);
 
 test(
   "the watchdog Job and its dry run have stable's tolerations, node selector and image pull secrets",

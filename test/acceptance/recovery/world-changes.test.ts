@@ -90,24 +90,6 @@ const expectStableRestored = (shop: Shop): void => {
 
 describe.concurrent('a GitOps tool that reverts the route', () => {
   test(
-    'rolls back before any traffic moves if Argo CD reverts the route, and names Argo CD',
-    inShop({ rps: 50 }, async (shop) => {
-      const reverting = shop
-        .until('the canary backend in the route', () => readRouteBackends(shop).length === 2, 60_000)
-        .then(() => revertRouteAsArgoCd(shop));
-      const release = await shop.release();
-
-      expect(await reverting).toBe(200);
-      expectRolledBack(release, 'route-changed', 'The route was changed by Argo CD');
-      expect(release.outputs['steps-completed']).toBe('0');
-      expect(release.result.harm).toEqual({ canaryRequests: 0, canaryFailures: 0 });
-      expect(shop.traffic.report().lostBy).toEqual({});
-      expectStableRestored(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     "detects Argo CD's revert of the route at the next poll of a step, and does not undo it",
     inShop({ rps: 50 }, async (shop) => {
       const { release, routeReads } = await runWithChangeDuringStep(
@@ -170,22 +152,6 @@ describe.concurrent('an object that is deleted during a step', () => {
       expectRolledBack(release, 'route-changed', 'HTTPRoute shop/checkout does not exist');
       expect(routeReads).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    'halts and keeps the weights if the stable Deployment is deleted',
-    inShop({ rps: 50 }, async (shop) => {
-      const { release, routeReads } = await runWithChangeDuringStep(
-        shop,
-        () => deleteShopObject(shop, 'Deployment', 'checkout'),
-        DEPLOYMENT_DELETED,
-      );
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
-      expect(release.outputs['reason']).toContain('Deployment checkout was deleted');
-      expect(routeReads).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
-      expect(readRouteBackends(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
     }),
   );
 

@@ -9,6 +9,7 @@ import { RETRY_NEVER, type Rollout } from '../../../../../src/base/model/rollout
 import type { Target } from '../../../../../src/base/model/target.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
+import { chooseCaseCount } from '../../../../case-sampling.ts';
 import {
   buildErrorStepMetric,
   buildStepRecord,
@@ -273,10 +274,14 @@ describe('a saved state with one value replaced', () => {
     expect(paths.length).toBeGreaterThan(300);
   });
 
-  test.each(HOSTILE_VALUES.map((value) => [JSON.stringify(value).slice(0, 40), value] as const))(
-    'never throws when any single value of the saved state is replaced by %s',
-    (_name, value) => {
-      const outcomes = paths.map((path) => {
+  // Each path gets every fourth hostile value, or all of them with FULL=1.
+  const stride = HOSTILE_VALUES.length / chooseCaseCount(4, HOSTILE_VALUES.length);
+
+  test.each(HOSTILE_VALUES.map((value, index) => [JSON.stringify(value).slice(0, 40), value, index] as const))(
+    'never throws when a single value of the saved state is replaced by %s',
+    (_name, value, valueIndex) => {
+      const sampledPaths = paths.filter((_, index) => (index + valueIndex) % stride === 0);
+      const outcomes = sampledPaths.map((path) => {
         const text = JSON.stringify(replaceAtPath(state, path, value));
         try {
           return { path, said: exerciseSavedState(deserialiseRollout(text, CHECKOUT_STATE_BOUNDS)) };
