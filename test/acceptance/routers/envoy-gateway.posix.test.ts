@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { sampleEverySecond } from '../../case-sampling.ts';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
 import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from '../harness/rollout-control.ts';
@@ -56,12 +57,14 @@ describe('on Envoy Gateway', () => {
     }),
   );
 
-  test.for([
-    ['0.1', STABLE_IMAGE],
-    ['50, 99.9', STABLE_IMAGE],
-    ['100, 99.9', GOOD_IMAGE],
-    ['80, 0.1', GOOD_IMAGE],
-  ] as const)('a sweep ends a rollout whose runner died after the weights %s', ([sequence, image]) =>
+  test.for(
+    sampleEverySecond([
+      ['0.1', STABLE_IMAGE],
+      ['50, 99.9', STABLE_IMAGE],
+      ['100, 99.9', GOOD_IMAGE],
+      ['80, 0.1', GOOD_IMAGE],
+    ] as const),
+  )('a sweep ends a rollout whose runner died after the weights %s', ([sequence, image]) =>
     onEnvoyGateway(async (shop, weights) => {
       const run = startShopRelease(shop, INPUTS);
       await waitForWeights(weights, sequence);

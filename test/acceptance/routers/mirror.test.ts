@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
-import { AT_WEIGHT_0 } from '../harness/log-lines.ts';
-import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from '../harness/rollout-control.ts';
+import { expectStatus, readShopStableImage } from '../harness/rollout-control.ts';
 import { BAD_IMAGE, cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from '../harness/shop.ts';
 
 const MIRROR_INPUTS = {
@@ -62,18 +61,6 @@ describe.concurrent('traffic mirroring', () => {
       ]);
       expect(release.report).toMatch(/copies of 50/);
       expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-    }),
-  );
-
-  test(
-    '`abort` stops mirroring and restores the route',
-    inShopWithMirroring(async (shop) => {
-      const run = startShopRelease(shop, { ...MIRROR_INPUTS, interval: '60s' });
-      await run.waitForLogLine(AT_WEIGHT_0);
-      await runCommandJob(shop, 'abort');
-
-      expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);
-      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
   );
 

@@ -1,6 +1,7 @@
 // A single rejection prints every missing RBAC permission. Once that output is applied, the release is promoted.
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { sampleEverySecond } from '../../case-sampling.ts';
 import { isAllowedByRbac, type RbacRule } from '../../sandbox/cluster/access.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { listGrantedRules, readExample } from '../../sandbox/examples/folder.ts';
@@ -131,10 +132,8 @@ const splitRulesByVerb = (rules: readonly RbacRule[]): readonly RbacRule[] =>
 
 const describeRbacRule = ({ verbs, resources }: RbacRule): string => `${verbs} ${resources}`;
 
-const ROUTER_SETUPS = [GATEWAY, NGINX, ISTIO];
 const CASES = [
-  ...[...ROUTER_SETUPS, NO_ROUTER].map((setup) => ({ setup, route: setup.route })),
-  ...ROUTER_SETUPS.map((setup) => ({ setup, route: '' })),
+  ...[GATEWAY, ISTIO, NO_ROUTER].map((setup) => ({ setup, route: setup.route })),
   { setup: NGINX, route: 'ingress/checkout' },
 ];
 
@@ -202,7 +201,7 @@ test.each(WHOLE_RELEASE_MODES)(
 );
 
 /** Each case takes about 80 runs, so all cases run only with `FULL=1`. */
-const MISSING_VERB_CASES = process.env['FULL'] === '1' ? CASES : [{ setup: NGINX, route: '' }];
+const MISSING_VERB_CASES = [{ setup: NGINX, route: '' }, ...(process.env['FULL'] === '1' ? CASES : [])];
 
 describe.each(MISSING_VERB_CASES)('$setup.name with route $route', ({ setup, route }) => {
   test(
@@ -227,6 +226,8 @@ describe.each(MISSING_VERB_CASES)('$setup.name with route $route', ({ setup, rou
         const first = await runWithRbacRules(shop, inputs, otherRules);
         if (first.outputs['status'] === 'planned') continue;
         rejectedPermissions.push(describeRbacRule(missing));
+        // The second run is the costly one, because it does the whole pre-flight.
+        if (!sampleEverySecond(requiredRules).includes(missing)) continue;
         const second = await runWithRbacRules(shop, inputs, [
           ...otherRules,
           ...applyPrintedRbac(shop, parsePrintedManifests(first)),

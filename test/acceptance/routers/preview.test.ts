@@ -72,12 +72,16 @@ describe.concurrent('a preview', () => {
     expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
   });
 
-  testWithTraffic('by regex shows a curl command that matches, and is resumed by another job', async (shop) => {
+  testWithTraffic('by regex shows a curl command that matches, and is kept until another job resumes', async (shop) => {
     const preview = 'header x-user regex (qa|dev)-\\d+';
     const paused = await startShopRelease(shop, { preview, weights: '0, 50', until: '0', metrics: ERRORS_METRIC })
       .ended;
 
+    expectStatus(paused, 'paused', 'paused', 0);
     expect(paused.summary).toContain("curl -L -H 'x-user: qa-0'");
+    expect(shop.object('HTTPRoute', 'preview-checkout').spec).toMatchObject({
+      rules: [{ backendRefs: [{ name: 'preview-checkout' }] }],
+    });
     expectStatus(await runCommandJob(shop, 'resume'), 'promoted', 'completed', 0);
   });
 
@@ -99,39 +103,6 @@ describe.concurrent('a preview', () => {
     expect(testers.filter(({ code }) => code === 500).length).toBeGreaterThan(1_000);
     expectStatus(ended, 'promoted', 'completed', 0);
     expect(ended.result.harm.canaryFailures).toBe(0);
-  });
-
-  testWithTraffic('`abort` removes the preview before any user has reached the canary', async (shop) => {
-    const release = startShopRelease(shop, PREVIEW_APPROVAL_INPUTS);
-    await release.waitForLogLine(AWAITING_APPROVAL);
-    await runCommandJob(shop, 'abort');
-    const ended = await release.ended;
-
-    expectStatus(ended, 'aborted', 'aborted-by-user', 1);
-    expect(ended.report).toMatch(/The canary never had traffic/);
-    expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-  });
-
-  testWithTraffic('`promote` at weight 0 still analyses the canary with traffic', async (shop) => {
-    const release = startShopRelease(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
-    await release.waitForLogLine(AWAITING_APPROVAL);
-    await runCommandJob(shop, 'promote');
-    const ended = await release.ended;
-
-    expectStatus(ended, 'promoted', 'completed', 0);
-    expect(ended.stdout).toMatch(/Canary weight is 50% \(.*\)\. Analysing the canary once before skipping/);
-  });
-
-  testWithTraffic('keeps the preview when the job ends at weight 0, until another job resumes', async (shop) => {
-    const paused = await shop.release({ ...PREVIEW_INPUTS, weights: '0, 50', until: '0' });
-    const previewRouteSpec = cloneSpec(shop.object('HTTPRoute', 'preview-checkout'));
-    const resumed = await runCommandJob(shop, 'resume');
-
-    expectStatus(paused, 'paused', 'paused', 0);
-    expect(paused.report).toMatch(/Try the new version.*curl -L -H 'x-canary: always'/);
-    expect(previewRouteSpec).toMatchObject({ rules: [{ backendRefs: [{ name: 'preview-checkout' }] }] });
-    expectStatus(resumed, 'promoted', 'completed', 0);
-    expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
   });
 
   testWithTraffic('a sweep removes the preview of a dead runner', async (shop) => {

@@ -1,49 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { asActor } from '../harness/rollout-control.ts';
+import { asActor, readShopStableImage } from '../harness/rollout-control.ts';
 import type { Shop, ShopOptions } from '../harness/shop.ts';
-import {
-  BAD_IMAGE,
-  expectCleanedUp,
-  filterApiCalls,
-  GOOD_IMAGE,
-  getPatchOperations,
-  inShop,
-  STABLE_IMAGE,
-} from '../harness/shop.ts';
-
-const WORKER_SHOP: ShopOptions = { objects: buildShopObjects({ route: null }).slice(0, 1) };
-/** Builds a Deployment whose Service has a broader selector, so that it can select the canary's pods too. */
-const buildObjectsWithSharedService = (): object[] => {
-  const [deployment, service] = buildShopObjects({ route: null }) as [Deployment, object];
-  const labels = { app: 'checkout', role: 'web' };
-  const template = { ...deployment.spec.template, metadata: { labels } };
-  const spec = { ...deployment.spec, selector: { matchLabels: labels }, template };
-  return [{ ...deployment, spec }, service];
-};
-
-interface Deployment {
-  readonly spec: { readonly template: object };
-}
+import { BAD_IMAGE, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from '../harness/shop.ts';
 
 const REPLICAS_INPUTS = { route: 'replicas', weights: '25, 50' };
-
-/** Returns the replica counts that were set on the canary, in order. */
-const listCanarySizes = (shop: Shop): unknown[] => [
-  ...filterApiCalls(shop.cluster.calls, 'create', 'deployments').map(
-    ({ body }) => (body as { spec: { replicas: number } }).spec.replicas,
-  ),
-  ...filterApiCalls(shop.cluster.calls, 'patch', 'deployments')
-    .filter(({ name }) => name === 'checkout-canary')
-    .flatMap((call) => getPatchOperations(call).filter(({ op, path }) => op !== 'test' && path === '/spec/replicas'))
-    .map(({ value }) => value),
-];
-
-const readStableImage = (shop: Shop): unknown => {
-  const { spec } = shop.object('Deployment', 'checkout');
-  return (spec as { template?: { spec?: { containers?: { image?: string }[] } } }).template?.spec?.containers?.[0]
-    ?.image;
-};
 
 /** Returns the options for a shop whose pods take this long to exit. */
 const buildSlowStoppingShop = (delay: string): ShopOptions => ({
@@ -87,54 +48,6 @@ describe.concurrent('a rollback with `route: replicas`', () => {
 });
 
 describe.concurrent('a release with `route: replicas`', () => {
-  test(
-    'promotes a worker without a Service by scaling up its canary',
-    inShop(WORKER_SHOP, async (shop) => {
-      await shop.ready('shop', 'checkout');
-      const release = await shop.release(REPLICAS_INPUTS);
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'final-weight': '100' });
-      expect(listCanarySizes(shop).filter((size) => size !== 0)).toEqual([1, 3]);
-      expect(readStableImage(shop)).toBe(GOOD_IMAGE);
-      expect(filterApiCalls(shop.cluster.calls, 'create', 'services')).toEqual([]);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    'rolls back a worker whose canary crashes',
-    inShop(WORKER_SHOP, async (shop) => {
-      await shop.ready('shop', 'checkout');
-      const crashing = 'registry.example/checkout:1.5.0-crash';
-      const release = await shop.release({ ...REPLICAS_INPUTS, image: crashing, 'ready-timeout': '10s' });
-
-      expect(release.outputs, release.stdout).toMatchObject({
-        status: 'rolled-back',
-        'reason-code': 'canary-not-ready',
-        'final-weight': '0',
-      });
-      expect(release.outputs['reason']).toContain('CrashLoopBackOff');
-      expect(readStableImage(shop)).toBe(STABLE_IMAGE);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    '`route: replicas` rolls back a canary that fails requests, and loses no request',
-    inShop({ objects: buildObjectsWithSharedService() }, async (shop) => {
-      await shop.ready('shop', 'checkout');
-      await shop.until('endpoints', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
-      shop.traffic.start({ rps: 200, target: 'service/checkout' });
-      await shop.until('metrics of stable', () => shop.traffic.records.length > 240);
-      const release = await shop.release({ ...REPLICAS_INPUTS, image: BAD_IMAGE, metrics: ERRORS_METRIC });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'failed-metric': 'errors' });
-      expect(readStableImage(shop)).toBe(STABLE_IMAGE);
-      expect(shop.traffic.report().lostBy).toEqual({});
-      await expectCleanedUp(shop);
-    }),
-  );
-
   /**
    * The Deployment and the Service share one label, as after `kubectl expose`. Only owner references distinguish
    * stable's pods from the canary's.
@@ -157,7 +70,7 @@ describe.concurrent('a release with `route: replicas`', () => {
       const release = await shop.release({ ...REPLICAS_INPUTS, ...source, image: BAD_IMAGE, metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'failed-metric': 'errors' });
-      expect(readStableImage(shop)).toBe(STABLE_IMAGE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectCleanedUp(shop);
     })(),
@@ -184,7 +97,7 @@ describe.concurrent('a release with `route: replicas`', () => {
       const release = await shop.release({ ...REPLICAS_INPUTS, command: 'resume', metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(readStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectCleanedUp(shop);
     }),

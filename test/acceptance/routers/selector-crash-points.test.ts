@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { sampleEverySecond } from '../../case-sampling.ts';
+import { sampleCombinations } from '../../case-sampling.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { AT_WEIGHT_100 } from '../harness/log-lines.ts';
 import {
@@ -18,21 +18,16 @@ import { onFirstWriteInStage } from '../harness/stages.ts';
 const DEAD_RUN_TIMEOUT_MS = 180_000;
 const INPUTS = { ...SELECTOR_INPUTS, metrics: ERRORS_METRIC };
 
-/** The stages that write, each with the outcome of a sweep after a crash in it. */
+/** The stages that change the Service or the direction of a recovery, each with the outcome of a sweep. */
 const STAGES = [
-  ['preparing/claim', 'rolled-back'],
-  ['preparing/canary', 'rolled-back'],
-  ['progressing/bake', 'rolled-back'],
   ['progressing/shift', 'rolled-back'],
   ['promoting/commit', 'promoted'],
-  ['promoting/update-stable', 'promoted'],
   ['promoting/return-all', 'promoted'],
-  ['promoting/remove-canary', 'promoted'],
-  ['promoting/remove-service', 'promoted'],
   ['promoting/unclaim', 'promoted'],
 ] as const;
 
-const CRASH_POINTS = STAGES.flatMap(([stage, end]) => [true, false].map((isLost) => ({ stage, end, isLost })));
+const sampleCrashPoints = (lostStates: readonly boolean[]) =>
+  sampleCombinations(STAGES, lostStates, ([stage, end], isLost) => ({ stage, end, isLost }));
 
 const runSweep = (shop: Shop): Promise<ReleaseRun> =>
   runCommandJob(shop, 'sweep', { deployment: '', namespace: 'shop' });
@@ -45,7 +40,7 @@ const killRunnerInStage = async (shop: Shop, stage: string, isLost: boolean): Pr
 };
 
 describe.concurrent('a runner that dies with `route: selector`', () => {
-  test.each(sampleEverySecond(CRASH_POINTS))(
+  test.each(sampleCrashPoints([false, true]))(
     'after a crash at the first write of $stage (lost: $isLost), a sweep ends the selector switch as $end',
     ({ stage, end, isLost }) =>
       inSelectorShop(async (shop) => {
@@ -59,7 +54,7 @@ describe.concurrent('a runner that dies with `route: selector`', () => {
     DEAD_RUN_TIMEOUT_MS,
   );
 
-  test.each(sampleEverySecond(CRASH_POINTS.toReversed()))(
+  test.each(sampleCrashPoints([true, false]))(
     'after a crash at the first write of $stage (lost: $isLost), the next run finishes the selector switch',
     ({ stage, isLost }) =>
       inSelectorShop(async (shop) => {

@@ -119,11 +119,11 @@ describe.concurrent('blue-green without a router', () => {
   );
 
   test.each(readGuideExamples())(
-    "promotes with the blue-green guide's `route: selector` example %#",
+    "promotes with the blue-green guide's `route: selector` example %#, with shorter waits",
     (inputs) =>
       inSelectorShop(async (shop) => {
         shop.cluster.podPages.unshift((_pod, _port, path) => (path === '/healthz' ? 'ok' : null));
-        const release = await shop.release({ weights: '', interval: '', ...inputs }, { timeoutMs: LONG_TIMEOUT_MS });
+        const release = await shop.release({ ...inputs, ...SELECTOR_INPUTS }, { timeoutMs: LONG_TIMEOUT_MS });
         if (inputs['until'] !== undefined) {
           expectStatus(release, 'paused', 'paused', 0);
           expect(listServedVersions(shop)).toEqual([OLD_VERSION]);

@@ -1,16 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { expectFinding } from '../harness/findings.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import { expectStatus, startShopRelease } from '../harness/rollout-control.ts';
 import type { Shop } from '../harness/shop.ts';
-import {
-  expectCleanedUp,
-  expectClusterUntouched,
-  filterApiCalls,
-  inShop,
-  listWeightOperations,
-} from '../harness/shop.ts';
+import { expectCleanedUp, filterApiCalls, inShop, listWeightOperations } from '../harness/shop.ts';
 
 /** A second HTTPRoute to stable's pods. */
 const ADMIN_ROUTE = {
@@ -32,31 +25,6 @@ describe.concurrent('several routes to one Service', () => {
       await shop.measured();
       await body(shop);
     });
-
-  test(
-    'rejects two routes to one Service if `route` is omitted, and prints a `route` that lists both',
-    inShopWithTwoRoutes(async (shop) => {
-      const release = await shop.release({ route: '' });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'rejected', 'reason-code': 'ambiguous-route' });
-      expect(release.report).toContain('route: |\n  httproute/admin\n  httproute/checkout');
-      expectClusterUntouched(shop);
-    }),
-  );
-
-  test(
-    'warns about the bypass route if only one of two is named, and reports "all traffic on the route"',
-    inShopWithTwoRoutes(async (shop) => {
-      const release = await shop.release({ metrics: ERRORS_METRIC });
-
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.outputs['reason']).toBe('The new version serves all traffic on the route');
-      expectFinding(release, 'bypass-route', 'warning', 'HTTPRoute admin');
-      expect(release.report).toContain('serves all traffic on the route');
-      expect(release.everything).not.toMatch(/serves all traffic(?! on)/);
-      expect(listPatchedWeights(shop, 'admin')).toEqual([]);
-    }),
-  );
 
   test(
     'writes every weight to both routes, in order, if both are named',

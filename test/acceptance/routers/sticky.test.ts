@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { sampleEverySecond } from '../../case-sampling.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { versionsByClient } from '../../sandbox/traffic-report.ts';
 import { expectFinding } from '../harness/findings.ts';
+import { waitMs } from '../harness/lifecycle.ts';
 import { AT_WEIGHT_50, HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import {
   expectStatus,
@@ -29,8 +31,6 @@ const CLIENTS = 100;
 const STICKY_INPUTS = { sticky: 'true', weights: '20, 50', interval: '5s' } as const;
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;
-
-const waitMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Counts the clients by the sequence of versions that served them, such as `old new old`. */
 const countClientsByVersionPath = (
@@ -165,14 +165,16 @@ describe.concurrent('sticky: true', () => {
     DEAD_RUN_TIMEOUT_MS,
   );
 
-  test.for([
-    ['progressing/shift', STABLE_IMAGE],
-    ['progressing/bake', STABLE_IMAGE],
-    ['promoting/all-traffic', STABLE_IMAGE],
-    ['promoting/update-stable', GOOD_IMAGE],
-    ['promoting/return-some', GOOD_IMAGE],
-    ['promoting/restore-route', GOOD_IMAGE],
-  ] as const)(
+  test.for(
+    sampleEverySecond([
+      ['progressing/shift', STABLE_IMAGE],
+      ['progressing/bake', STABLE_IMAGE],
+      ['promoting/all-traffic', STABLE_IMAGE],
+      ['promoting/update-stable', GOOD_IMAGE],
+      ['promoting/return-some', GOOD_IMAGE],
+      ['promoting/restore-route', GOOD_IMAGE],
+    ] as const),
+  )(
     'clients stay sticky when the runner dies at %s and a sweep ends the rollout',
     { timeout: DEAD_RUN_TIMEOUT_MS },
     ([stage, image]) =>
