@@ -27,6 +27,16 @@ const buildCheckJob = (argument: string): object => ({
 
 describe('inputs', () => {
   test(
+    'rejects the route kind of an archived router, and explains why',
+    inShop({}, async (shop) => {
+      const run = await shop.release({ route: 'osm/checkout' });
+
+      expectRejected(shop, run, 'invalid-config');
+      expectFinding(run, 'invalid-route', 'error', 'Open Service Mesh', 'archived');
+    }),
+  );
+
+  test(
     'warns about an `INPUT_*` variable that matches no input',
     inShop({}, async (shop) => {
       const run = await shop.release(PLAN, { env: { INPUT_COLOUR: 'green' } });

@@ -38,30 +38,22 @@ const listIgnoredInputWarnings = ({ annotations }: ReleaseRun): readonly string[
 
 describe('an `INPUT_*` environment variable of the job', () => {
   const env = { ...RUNNER_ENV, INPUT_VERSION: '7', INPUT_GITHUB_TOKEN: 'x', 'INPUT_NODE-VERSION': '24' };
+  const declaredInputs = { INPUT_IMAGE: 'other:1', input_command: 'plan' };
 
   test.each([
     ['without a checkout', () => ({})],
     ['with a checkout', () => ({ workspace: createWorkspaceWithWorkflow('deployment: checkout') })],
-  ])("ignores the job's own `INPUT_*` variables with a warning, %s", (_, options) =>
+  ])("ignores the job's own `INPUT_*` variables, and warns about the unknown ones, %s", (_, options) =>
     inShop({ post: true }, async (shop) => {
-      const release = await shop.release({}, { env, ...options() });
+      const release = await shop.release({}, { env: { ...env, ...declaredInputs }, ...options() });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
+      expect(JSON.stringify(shop.object('Deployment', 'checkout'))).toContain(GOOD_IMAGE);
       expect(listIgnoredInputWarnings(release)).toEqual([
         expect.stringContaining('`version`, `github_token`, `node-version`'),
       ]);
       expect(release.post?.annotations).toEqual([]);
     })(),
-  );
-
-  test(
-    "a job's `INPUT_*` variable does not override an input, in upper or lower case",
-    inShop({}, async (shop) => {
-      const release = await shop.release({}, { env: { INPUT_IMAGE: 'other:1', input_command: 'plan' } });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(JSON.stringify(shop.object('Deployment', 'checkout'))).toContain(GOOD_IMAGE);
-    }),
   );
 
   test(

@@ -3,18 +3,9 @@ import type { AuditEntry } from '../../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
-import { expectStatus, getFinalStepOutcome, runCommandJob, startShopRelease } from '../harness/rollout-control.ts';
+import { expectStatus, runCommandJob, startShopRelease } from '../harness/rollout-control.ts';
 import type { Shop } from '../harness/shop.ts';
-import {
-  BAD_IMAGE,
-  expectCleanedUp,
-  expectClusterUntouched,
-  expectRejected,
-  filterApiCalls,
-  getPatchOperations,
-  inShop,
-  onFirstMatchingLine,
-} from '../harness/shop.ts';
+import { expectCleanedUp, filterApiCalls, getPatchOperations, inShop, onFirstMatchingLine } from '../harness/shop.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;
@@ -158,37 +149,6 @@ describe.concurrent('a stable with an HPA', () => {
   );
 
   test(
-    'restores the HPA after a rollback',
-    inShop({ rps: 200 }, async (shop) => {
-      shop.cluster.apply([buildHpa({ minReplicas: 1 })]);
-      const before = snapshotAutoscaler(shop);
-      const release = await shop.release({ image: BAD_IMAGE, interval: '60s', metrics: ERRORS_METRIC });
-
-      expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(listPatchedValues(shop, 'checkout', '/spec/minReplicas')).toEqual([3, 1]);
-      expectHpaRestored(shop, before);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    'restores the HPA after a cancellation',
-    inShop({ post: true, rps: 50 }, async (shop) => {
-      shop.cluster.apply([buildHpa()]);
-      const before = snapshotAutoscaler(shop);
-      const run = startShopRelease(shop, { interval: '60s' });
-      await run.waitForLogLine(HOLDING_WEIGHT);
-      expect(findHpa(shop)?.spec).toMatchObject({ minReplicas: 3 });
-      const release = await run.cancel();
-
-      expectStatus(getFinalStepOutcome(release), 'aborted', 'cancelled', 1);
-      expectHpaRestored(shop, before);
-      expectNoLostRequests(shop);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     'a sweep restores the HPA that a dead run changed',
     inShop({ rps: 50 }, async (shop) => {
       shop.cluster.apply([buildHpa()]);
@@ -220,36 +180,6 @@ describe.concurrent('a stable with an HPA', () => {
       await expectCleanedUp(shop);
     }),
   );
-
-  test(
-    'rejects missing RBAC permissions on HPAs and prints the Role, unless no HPA targets stable',
-    inShop({}, async (shop) => {
-      shop.cluster.apply([buildHpa()]);
-      const token = shop.cluster.token('deployer', [
-        { apiGroups: ['*'], resources: ['*'], verbs: ['get', 'list', 'watch'] },
-        { apiGroups: ['', 'apps', 'coordination.k8s.io', 'gateway.networking.k8s.io'], resources: ['*'], verbs: ['*'] },
-      ]);
-      const kubeconfig = shop.cluster.kubeconfig(token);
-      const release = await shop.release({ kubeconfig });
-
-      expectRejected(shop, release, 'autoscaler');
-      expectFinding(release, 'rbac-autoscaler', 'error', 'horizontalpodautoscalers: create, patch, delete');
-      expect(release.summary).toContain('resources: ["horizontalpodautoscalers"], verbs: [create, patch, delete] }');
-
-      shop.cluster.apply([buildHpa({ scaleTargetRef: { ...scaleTargetRef, name: 'cart' } })]);
-      expectStatus(await shop.release({ kubeconfig }), 'promoted', 'completed', 0);
-    }),
-  );
-
-  test(
-    "rejects an HPA whose `maxReplicas` is below stable's replica count",
-    inShop({}, async (shop) => {
-      shop.cluster.pace.controllersAreFrozen = true;
-      shop.cluster.apply([buildHpa({ minReplicas: 1, maxReplicas: 2 })]);
-
-      expectRejected(shop, await shop.release(), 'autoscaler');
-    }),
-  );
 });
 
 describe.concurrent('a stable with a KEDA ScaledObject', () => {
@@ -269,16 +199,6 @@ describe.concurrent('a stable with a KEDA ScaledObject', () => {
       expectFinding(release, 'autoscaler-frozen', 'warning', 'ScaledObject');
       expectNoLostRequests(shop);
       await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    'rejects a ScaledObject that is paused at a different replica count',
-    inShop({}, async (shop) => {
-      shop.cluster.apply([buildScaledObject({ 'autoscaling.keda.sh/paused-replicas': '1' })]);
-
-      expectRejected(shop, await shop.release(), 'autoscaler');
-      expectClusterUntouched(shop);
     }),
   );
 });

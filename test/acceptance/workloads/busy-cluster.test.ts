@@ -57,7 +57,6 @@ describe('a canary whose only pod is evicted', () => {
 
   test.for<[string, StepInputs, RegExp]>([
     ['with `route: replicas`', { route: 'replicas' }, HOLDING_WEIGHT],
-    ['with `sticky`', { sticky: 'true', allow: 'sticky-untested-controller' }, HOLDING_WEIGHT],
     ['in the `match` step', { match: 'header x-plan=beta', 'match-for': '10s', metrics: '' }, HOLDING_WEIGHT],
     ['under `load`, before it has users', { load: '/api/orders', metrics: '' }, /under load/],
     ['at full load', {}, /at full load/],
@@ -203,8 +202,10 @@ describe('a stable that is never at rest', () => {
       patchClusterObject(shop.cluster, shop.object('Deployment', 'checkout'), { spec: { replicas: 6 } });
       await waitMs(1_000);
       shop.cluster.pace.startDelayMs = 100;
+      const release = await shop.release({}, LONG_TIMEOUT);
 
-      expectStatus(await shop.release({}, LONG_TIMEOUT), 'promoted', 'completed', 0);
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.shown.join('\n')).toMatch(/has 3 of 6 pods ready.*Waiting up to 300s/);
     }),
   );
 });

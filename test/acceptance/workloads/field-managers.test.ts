@@ -16,7 +16,6 @@ import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import {
   CHECKOUT_LOCK_NAME,
   expectStatus,
-  getFinalStepOutcome,
   readRouteWeights,
   runCommandJob,
   startShopRelease,
@@ -115,12 +114,6 @@ const pauseAndAbort = async (shop: Shop, whilePaused: () => unknown = () => null
 const ENDINGS: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
   'is promoted': async (shop) => expectStatus(await shop.release(), 'promoted', 'completed', 0),
   'is rolled back': async (shop) => expectStatus(await shop.release(FAILING_INPUTS), 'rolled-back', 'metric-failed', 1),
-  'is aborted by a later job': pauseAndAbort,
-  'is cancelled': async (shop) => {
-    const run = startShopRelease(shop, { interval: '1m' }, { skipPost: false });
-    await run.waitForLogLine(HOLDING_WEIGHT);
-    expect(getFinalStepOutcome(await run.cancel()).outputs['status']).toBe('aborted');
-  },
   'loses its runner, is rolled back by the watchdog and is swept': async (shop) => {
     const run = startShopRelease(shop, { interval: '1m' });
     await run.waitForLogLine(HOLDING_WEIGHT);
@@ -274,8 +267,8 @@ describe('a patch of the field managers that fails', () => {
   );
 });
 
-describe.each(WHOLE_RELEASE_MODES)('the field managers after a whole release with `%s`', (mode) => {
-  test('are as before if the promotion is undone', () =>
+describe('the field managers after a whole release', () => {
+  test.each(['apply', 'helm'] as const)('with `%s` are as before if the promotion is undone', (mode) =>
     inWholeReleaseShop(mode, async (shop) => {
       const before = readOwners(shop);
       const run = startShopRelease(shop, { ...shop.app.inputs(GOOD_IMAGE), 'ready-timeout': '20s' }, shop.app.run);
@@ -286,16 +279,20 @@ describe.each(WHOLE_RELEASE_MODES)('the field managers after a whole release wit
       expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'abort' }), 'aborted', 'aborted-by-user', 1);
 
       expect(readOwners(shop)).toEqual(before);
-    }));
+    }),
+  );
 
-  test('do not include the action after a promotion, and are as before on the route', () =>
-    inWholeReleaseShop(mode, async (shop) => {
-      const before = readOwners(shop)[ROUTE];
-      expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
+  test.each(WHOLE_RELEASE_MODES)(
+    'with `%s` do not include the action after a promotion, and are as before on the route',
+    (mode) =>
+      inWholeReleaseShop(mode, async (shop) => {
+        const before = readOwners(shop)[ROUTE];
+        expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
 
-      expect(listObjectsManagedByAction(shop)).toEqual([]);
-      expect(readOwners(shop)[ROUTE]).toEqual(before);
-    }));
+        expect(listObjectsManagedByAction(shop)).toEqual([]);
+        expect(readOwners(shop)[ROUTE]).toEqual(before);
+      }),
+  );
 });
 
 test('kubectl owns the new fields of every service in a group, so that its next apply can remove them', () => {

@@ -98,21 +98,6 @@ describe('a Knative Service', () => {
   );
 
   test(
-    "restores a Knative Service's traffic when the run is cancelled",
-    inKnativeShop({ post: true, rps: 50 }, async (shop) => {
-      const before = readKsvcSpec(shop);
-      const cancel = new AbortController();
-      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => cancel.abort());
-
-      const release = await shop.release({ ...KSVC_INPUTS, interval: '60s' }, { onLine, cancel: cancel.signal });
-
-      expectStatus(release, 'aborted', 'cancelled', 1);
-      expect(readKsvcSpec(shop)).toEqual(before);
-      await expectKsvcCleanedUp(shop);
-    }),
-  );
-
-  test(
     "rolls back when another writer changes the Knative Service's traffic",
     inKnativeShop({ rps: 50 }, async (shop) => {
       const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () =>

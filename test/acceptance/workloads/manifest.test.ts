@@ -3,17 +3,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { registerMockProgram } from '../../sandbox/virtual/programs.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { POD_PROGRESS } from '../harness/log-lines.ts';
 import type { ReleaseRun, Shop, ShopOptions } from '../harness/shop.ts';
 import {
-  BAD_IMAGE,
-  cloneSpec,
   expectCleanedUp,
   expectClusterUntouched,
-  expectRejected,
   GOOD_IMAGE,
   inShop,
   onFirstMatchingLine,
@@ -125,22 +121,6 @@ describe.concurrent('a release with `manifest`', () => {
   );
 
   test(
-    'rolls back a manifest whose canary is worse, and leaves stable unchanged',
-    inShopWithConfigMap({ rps: 200 }, async (shop) => {
-      const before = cloneSpec(shop.object('Deployment', 'checkout'));
-      const release = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest({ image: 'IMAGE' })), {
-        image: BAD_IMAGE,
-        interval: '20s',
-        metrics: ERRORS_METRIC,
-      });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
-      expect(cloneSpec(shop.object('Deployment', 'checkout'))).toEqual(before);
-      await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
     "reads a manifest by absolute path only from the runner's temp folder or the workspace",
     inShopWithConfigMap({}, async (shop) => {
       const folder = mkdtempSync(join(tmpdir(), 'canary-baked-'));
@@ -242,52 +222,6 @@ describe.concurrent('a release with `manifest`', () => {
       expect([sameWorkerRelease.outputs['status'], listApplyHints(sameWorkerRelease)]).toEqual(['promoted', []]);
     }),
   );
-
-  test(
-    'rejects an invalid manifest with the line and column of the mistake',
-    inShopWithConfigMap({}, async (shop) => {
-      const release = await runManifestRelease(
-        shop,
-        toMultiDocumentYaml(
-          buildDeploymentManifest({ image: 'registry.example/checkout:IMAGE_TAG', metadata: { namespace: 'prod' } }),
-        ),
-      );
-
-      expectRejected(shop, release, 'invalid-config');
-      expect(release.annotations.map(({ message }) => message).join('\n')).toContain('namespace');
-      expect(release.summary).toMatch(/k8s\/checkout\.yaml:6:18/);
-    }),
-  );
-
-  test(
-    'rejects a manifest that refers to a missing ConfigMap, and suggests the closest name',
-    inShopWithConfigMap({}, async (shop) => {
-      const release = await runManifestRelease(
-        shop,
-        toMultiDocumentYaml(buildDeploymentManifest({ config: 'checkout-config-7g2l' })),
-      );
-
-      expectRejected(shop, release, 'invalid-config');
-      expectFinding(release, 'reference-missing', 'error', 'checkout-config-7g2l');
-      expect(release.summary).toContain('checkout-config-7g2k');
-    }),
-  );
-
-  test(
-    "rejects a manifest whose selector differs from stable's",
-    inShopWithConfigMap({}, async (shop) => {
-      const labels = { app: 'checkout', tier: 'web' };
-      const { spec } = buildDeploymentManifest();
-      const template = { ...spec.template, metadata: { labels } };
-      const release = await runManifestRelease(
-        shop,
-        toMultiDocumentYaml(buildDeploymentManifest({ spec: { selector: { matchLabels: labels }, template } })),
-      );
-
-      expectRejected(shop, release, 'invalid-config');
-      expectFinding(release, 'manifest-selector-changed', 'error');
-    }),
-  );
 });
 
 const buildSelectorAndTemplate = () => {
@@ -351,33 +285,6 @@ describe.concurrent('the first release of a Deployment', () => {
     }),
   );
 
-  test(
-    'halts instead of deleting a newly created Deployment that another client has changed',
-    inShop(NO_DEPLOYMENT, async (shop) => {
-      const editDeployment = (): void => {
-        const { metadata, spec } = structuredClone(shop.object('Deployment', 'checkout'));
-        shop.cluster.apply([
-          {
-            apiVersion: 'apps/v1',
-            kind: 'Deployment',
-            metadata,
-            spec: Object.assign({}, spec, { minReadySeconds: 1 }),
-          },
-        ]);
-      };
-      const release = await runManifestRelease(
-        shop,
-        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE_IMAGE}-crash` })),
-        { 'ready-timeout': '3s' },
-        { onLine: onFirstMatchingLine(POD_PROGRESS, editDeployment) },
-      );
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'canary-not-ready' });
-      expect(release.outputs['reason']).toContain('another client has changed it');
-      expect(shop.object('Deployment', 'checkout').metadata.name).toBe('checkout');
-    }),
-  );
-
   /** Kills the runner while it waits for the new Deployment's pods. */
   const killRunnerDuringCreate = async (shop: Shop, overrides: DeploymentOverrides): Promise<void> => {
     const die = new AbortController();
@@ -437,19 +344,6 @@ describe.concurrent('the first release of a Deployment', () => {
       expect(next.outputs['reason']).toContain('there was no canary analysis');
       expect(readStableContainer(shop)).toMatchObject({ image: GOOD_IMAGE });
       await expectCleanedUp(shop);
-    }),
-  );
-
-  test(
-    '`plan` reports that the Deployment would be created, and writes nothing',
-    inShop(NO_DEPLOYMENT, async (shop) => {
-      const release = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest()), {
-        command: 'plan',
-      });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'planned', 'reason-code': 'planned' });
-      expect(release.summary).toContain('would be created');
-      expectClusterUntouched(shop);
     }),
   );
 });

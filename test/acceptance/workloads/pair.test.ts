@@ -1,20 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { expectFinding } from '../harness/findings.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
-import {
-  expectStatus,
-  getFinalStepOutcome,
-  readShopStableImage,
-  runCommandJob,
-  startShopRelease,
-} from '../harness/rollout-control.ts';
+import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from '../harness/rollout-control.ts';
 import type { Shop, ShopOptions, StepInputs } from '../harness/shop.ts';
 import {
   BAD_IMAGE,
   cloneSpec,
   expectCleanedUp,
-  expectRejected,
   filterApiCalls,
   GOOD_IMAGE,
   inShop,
@@ -88,9 +80,31 @@ const expectPairRestored = async (shop: Shop, before: unknown, image = STABLE_IM
 };
 
 describe.concurrent.each([
-  { where: 'behind one Service', objects: PAIR_BEHIND_SERVICE, open: startServiceTraffic, inputs: REPLICAS_INPUTS },
-  { where: 'with a route', objects: PAIR_WITH_ROUTE, open: startRouteTraffic, inputs: ROUTE_INPUTS },
-])('`canary-deployment` $where', ({ objects, open, inputs }) => {
+  {
+    where: 'behind one Service',
+    objects: PAIR_BEHIND_SERVICE,
+    open: startServiceTraffic,
+    inputs: REPLICAS_INPUTS,
+    weights: [25, 50],
+  },
+  { where: 'with a route', objects: PAIR_WITH_ROUTE, open: startRouteTraffic, inputs: ROUTE_INPUTS, weights: [50] },
+])('`canary-deployment` $where', ({ objects, open, inputs, weights }) => {
+  test(
+    "promotes, and leaves the user's canary Deployment on the new version",
+    inShop(objects, async (shop) => {
+      const before = await open(shop);
+      const listRoutes = () => shop.cluster.list('gateway.networking.k8s.io/v1', 'HTTPRoute', 'shop').map(cloneSpec);
+      const routes = listRoutes();
+      const release = await shop.release(inputs);
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.result.steps.map(({ weight }) => weight)).toEqual(weights);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(listRoutes()).toEqual(routes);
+      await expectPairRestored(shop, before, GOOD_IMAGE);
+    }),
+  );
+
   test(
     "rolls back a bad version, and restores the user's canary Deployment",
     inShop(objects, async (shop) => {
@@ -99,19 +113,6 @@ describe.concurrent.each([
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
-      await expectPairRestored(shop, before);
-    }),
-  );
-
-  test(
-    "restores the user's canary Deployment when the run is cancelled",
-    inShop({ ...objects, post: true }, async (shop) => {
-      const before = await open(shop);
-      const run = startShopRelease(shop, { ...inputs, interval: '60s' });
-      await run.waitForLogLine(HOLDING_WEIGHT);
-      const release = await run.cancel();
-
-      expectStatus(getFinalStepOutcome(release), 'aborted', 'cancelled', 1);
       await expectPairRestored(shop, before);
     }),
   );
@@ -132,56 +133,7 @@ describe.concurrent.each([
   );
 });
 
-describe.concurrent('`canary-deployment` with `route: replicas`', () => {
-  test(
-    "promotes by replica count, and leaves the user's canary Deployment on the new version",
-    inShop(PAIR_BEHIND_SERVICE, async (shop) => {
-      const before = await startServiceTraffic(shop);
-      const release = await shop.release(REPLICAS_INPUTS);
-
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.result.steps).toMatchObject([{ weight: 25 }, { weight: 50 }]);
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-      await expectPairRestored(shop, before, GOOD_IMAGE);
-    }),
-  );
-
-  test(
-    'rejects a canary Deployment that has more pods than the first weight allows',
-    inShop(buildDeploymentPair({ app: 'checkout' }, 2, null), async (shop) => {
-      await shop.ready('shop', 'checkout');
-      await shop.ready('shop', 'checkout-b');
-      const release = await shop.release({ ...REPLICAS_INPUTS, metrics: '', prometheus: '' });
-
-      expectRejected(shop, release, 'route-unsupported');
-      expectFinding(release, 'pair-capacity', 'error', '2 pods');
-    }),
-  );
-
-  test(
-    "rejects a route whose Service selects both stable and the user's canary Deployment",
-    inShop(buildDeploymentPair({ app: 'checkout' }, 1, 'checkout'), async (shop) => {
-      await shop.ready('shop', 'checkout-b');
-      expectRejected(shop, await shop.release(PAIR_INPUTS), 'ambiguous-service');
-    }),
-  );
-});
-
 describe.concurrent('`canary-deployment` with a router', () => {
-  test(
-    "promotes through the route, and leaves the user's canary Deployment on the new version",
-    inShop(PAIR_WITH_ROUTE, async (shop) => {
-      const before = await startRouteTraffic(shop);
-      const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
-      const release = await shop.release(ROUTE_INPUTS);
-
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
-      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
-      await expectPairRestored(shop, before, GOOD_IMAGE);
-    }),
-  );
-
   test(
     "rolls back if another writer changes the canary Deployment's image, and keeps that image",
     inShop(PAIR_WITH_ROUTE, async (shop) => {

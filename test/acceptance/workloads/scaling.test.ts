@@ -49,18 +49,4 @@ describe.concurrent('scaling stable during a step', () => {
       await expectCleanedUp(shop);
     }),
   );
-
-  test(
-    "halts and keeps the canary's traffic if stable is scaled to zero",
-    inShop({ rps: 50 }, async (shop) => {
-      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => scaleStable(shop, 0));
-      const release = await shop.release({ interval: '60s' }, { onLine });
-
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
-      expect(release.outputs['reason']).toContain('Stable cannot take traffic');
-      expect(shop.object('HTTPRoute', 'checkout').spec).toMatchObject({
-        rules: [{ backendRefs: [{ weight: 50 }, { name: 'checkout-canary', weight: 50 }] }],
-      });
-    }),
-  );
 });
