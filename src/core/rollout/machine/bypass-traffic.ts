@@ -44,10 +44,11 @@ const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
  * the route sends it no traffic.
  */
 export const listBypassMetrics = ({ plan, stage, traffic, promotion }: Rollout): readonly string[] => {
-  const metric = findRequestCountMetric(plan);
   const isStableUnrouted =
     hasStageFlag(stage, 'awaitsUpdatedStable') && traffic.verified?.canary === ALL_TRAFFIC && !promotion.isUndoing;
-  return metric === null || !isStableUnrouted || traffic.desired.canary !== ALL_TRAFFIC ? [] : [metric.name];
+  if (!isStableUnrouted || traffic.desired.canary !== ALL_TRAFFIC) return [];
+  const metric = findRequestCountMetric(plan);
+  return metric === null ? [] : [metric.name];
 };
 
 /**
