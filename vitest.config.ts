@@ -49,6 +49,9 @@ const VIRTUAL_TIME_OPTIONS = {
   hookTimeout: 120_000,
 } as const;
 
+/** Vitest starts the largest files first. These files are tiny but run for minutes, and would end the run on one core. */
+const playsLongTable = ({ moduleId }: TestSpecification): boolean => /\/(scenarios\/all|verdicts)\//.test(moduleId);
+
 /**
  * Vitest runs one project after another. Tests with real processes mostly wait, so this spreads them among the other
  * files to keep the cores busy.
@@ -56,8 +59,13 @@ const VIRTUAL_TIME_OPTIONS = {
 class InterleavingSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const processFiles = sorted.filter(({ project }) => project.name === 'slow-processes');
-    const otherFiles = sorted.filter(({ project }) => project.name !== 'slow-processes');
+    const findProjectStart = (file: TestSpecification): number =>
+      sorted.findIndex(({ project }) => project === file.project);
+    const tablesFirst = sorted.toSorted(
+      (a, b) => findProjectStart(a) - findProjectStart(b) || Number(playsLongTable(b)) - Number(playsLongTable(a)),
+    );
+    const processFiles = tablesFirst.filter(({ project }) => project.name === 'slow-processes');
+    const otherFiles = tablesFirst.filter(({ project }) => project.name !== 'slow-processes');
     const spacing = Math.ceil(otherFiles.length / Math.max(1, 2 * processFiles.length));
     return processFiles.reduce((ordered, file, index) => ordered.toSpliced(index * (spacing + 1), 0, file), otherFiles);
   }
