@@ -10,6 +10,7 @@ import {
 } from '../harness/rollout-control.ts';
 import type { Shop } from '../harness/shop.ts';
 import {
+  cloneSpec,
   expectCleanedUp,
   expectRejected,
   GOOD_IMAGE,
@@ -39,7 +40,30 @@ const getLabelsAndAnnotations = ({ metadata }: KubeObject): StringMap => ({
 const joinWarnings = (release: { readonly result: { readonly warnings: readonly string[] } }): string =>
   release.result.warnings.join('\n');
 
-describe.concurrent('a stable Deployment owned by Argo CD', () => {
+describe.concurrent('a stable Deployment owned by Argo CD or Helm', () => {
+  test(
+    'rejects a Deployment that Argo CD owns, and suggests `until: verdict` or `allow: drift`',
+    inShop({ app: ARGO_CD_APP }, async (shop) => {
+      const release = await shop.release();
+
+      expectRejected(shop, release, 'owned-by-controller');
+      expectFinding(release, 'gitops-owns-stable', 'error', 'Argo CD Application shop-prod');
+      expect(release.summary).toMatch(/`until: verdict`.*`allow: drift`/);
+    }),
+  );
+
+  test(
+    'promotes a Deployment that Argo CD owns with `allow: drift`, and warns',
+    inShop({ app: ARGO_CD_APP, rps: 20 }, async (shop) => {
+      const release = await shop.release({ allow: 'drift' });
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expectFinding(release, 'gitops-owns-stable', 'warning', 'shop-prod', '`allow: drift`');
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      await expectCleanedUp(shop);
+    }),
+  );
+
   test(
     '`until: promotion` leaves stable to Argo CD, and the canary does not inherit its tracking id',
     inShop({ app: ARGO_CD_APP, rps: 20 }, async (shop) => {
@@ -61,9 +85,38 @@ describe.concurrent('a stable Deployment owned by Argo CD', () => {
       await expectCleanedUp(shop);
     }),
   );
+
+  test(
+    'releases a Helm-managed Deployment, and warns about the next `helm upgrade`',
+    inShop({ app: { annotations: { 'meta.helm.sh/release-name': 'checkout' } }, rps: 20 }, async (shop) => {
+      const release = await shop.release();
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expectFinding(release, 'helm-managed', 'warning', '`helm upgrade`');
+      expect(joinWarnings(release)).toContain('`image.tag`');
+    }),
+  );
 });
 
 describe.concurrent('a route owned by Argo CD', () => {
+  test(
+    'prints `ignoreDifferences` for a route that Argo CD owns, and waits to see if the change is reverted',
+    inShop({ rps: 20 }, async (shop) => {
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      setRouteAnnotations(shop, buildArgoTrackingAnnotation('shop-prod', 'gateway.networking.k8s.io/HTTPRoute'));
+      const release = await shop.release();
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.summary).toContain(
+        ['spec:', '  ignoreDifferences:', '    - group: gateway.networking.k8s.io', '      kind: HTTPRoute'].join('\n'),
+      );
+      expect(release.summary).toContain(`'.spec.rules[]?.backendRefs[]? | select(.name == "checkout-canary")'`);
+      expect(stripFencedBlocks(release.summary)).not.toContain('ignoreDifferences');
+      expect(release.stdout).toContain('Waiting 15s to check that the route change is not reverted');
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+    }),
+  );
+
   test(
     'omits an Argo CD Application name that contains markup from the warning',
     inShop({}, async (shop) => {
@@ -74,7 +127,6 @@ describe.concurrent('a route owned by Argo CD', () => {
       expectStatus(plan, 'planned', 'planned', 0);
       expectFinding(plan, 'gitops-owns-route', 'warning', 'Argo CD');
       expect(plan.summary).toContain('kind: Application\nspec:\n');
-      expect(stripFencedBlocks(plan.summary)).not.toContain('ignoreDifferences');
       expect(plan.everything).not.toContain('<img');
     }),
   );

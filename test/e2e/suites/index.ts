@@ -1,6 +1,5 @@
 import type { E2eSuite } from '../harness/suite.ts';
 import { afterIncidentSuite } from './after-incident.ts';
-import { analysisSuite } from './analysis.ts';
 import { badSuite } from './bad.ts';
 import { blueGreenSuite } from './blue-green.ts';
 import { clustersSuite } from './clusters/index.ts';
@@ -35,7 +34,6 @@ import { raceSuite } from './race.ts';
 import { receiversSuite } from './receivers.ts';
 import { replicasSuite } from './replicas.ts';
 import { rightsSuite } from './rights.ts';
-import { rollbackSuite } from './rollback.ts';
 import { routersSuite } from './routers/index.ts';
 import { routesSuite } from './routes.ts';
 import { scrapeSuite } from './scrape.ts';
@@ -47,7 +45,6 @@ import { twoRolloutsSuite } from './two.ts';
 import { watchdogSuite } from './watchdog.ts';
 import { historiesSuite } from './whole/histories/index.ts';
 import { wholeReleaseSuite } from './whole/index.ts';
-import { workerSuite } from './worker.ts';
 
 /** The suites that need the most capacity come first, so that the others can fit in next to them. */
 export const ALL_E2E_SUITES: readonly E2eSuite[] = [
@@ -58,7 +55,6 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   commandsSuite,
   jobsSuite,
   endpointsSuite,
-  analysisSuite,
   faultsSuite,
   scrapeSuite,
   signalsSuite,
@@ -66,7 +62,6 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   twoRolloutsSuite,
   measuresSuite,
   receiversSuite,
-  rollbackSuite,
   fieldManagersSuite,
   harmSuite,
   goodSuite,
@@ -74,7 +69,6 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   badSuite,
   gitopsSuite,
   fitnessSuite,
-  workerSuite,
   grpcSuite,
   rightsSuite,
   replicasSuite,

@@ -30,21 +30,6 @@ export const buildPullRequestEvent = (pull: {
   };
 };
 
-/**
- * Builds the `merge_group` event for a pull request in a merge queue. Its commit is the queue's own, and belongs to no
- * pull request.
- */
-export const buildMergeGroupEvent = (number: number, headSha: string, repository = 'acme/checkout'): RunEvent => {
-  const ref = `refs/heads/gh-readonly-queue/main/pr-${number}-${headSha}`;
-  const merge_group = { head_sha: headSha, head_ref: ref, base_ref: 'refs/heads/main' };
-  return {
-    name: 'merge_group',
-    sha: headSha,
-    ref,
-    payload: { action: 'checks_requested', merge_group, repository: { full_name: repository, private: false } },
-  };
-};
-
 export const buildPushEvent = (sha: string, repository = 'acme/checkout'): RunEvent => ({
   name: 'push',
   sha,

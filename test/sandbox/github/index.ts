@@ -8,7 +8,7 @@ import { computeEtag, createRateLimit, type RateLimit } from './rate-limit.ts';
 import { findGitHubApiRoute, storeComment } from './routes.ts';
 import type { Comment, GitHubResponse, GitHubState } from './state.ts';
 
-export type { Comment, MockWorkflow, MockWorkflowRun, PullRequest, Reaction, StoredCommitStatus } from './state.ts';
+export type { Comment, MockWorkflow, MockWorkflowRun, Reaction, StoredCommitStatus } from './state.ts';
 
 export interface GitHubRequest {
   readonly at: number;
