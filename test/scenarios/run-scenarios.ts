@@ -1,6 +1,7 @@
 // Runs scenarios in the sandbox, each with a cluster, user traffic, Prometheus and one run of the action.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
+import { waitMs } from '../acceptance/harness/lifecycle.ts';
 import { inShop, type ReleaseRun, type Shop, type StepInputs } from '../acceptance/harness/shop.ts';
 import { AUDIT_CHECKS } from '../audit/index.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
@@ -54,6 +55,9 @@ const writeRunRecording = (folder: string, name: string, shop: Shop, run: Releas
   writeFileSync(`${folder}/${name}.txt`, text);
 };
 
+/** Until stable's pods are this old, pre-flight repeats its queries for a missing metric, which costs seconds of CPU. */
+const NEW_POD_SCRAPE_WAIT_MS = 90_000;
+
 const FINAL_STATUS_PATTERN = /^(promoted|rolled-back|aborted|unchanged|rejected|planned)/;
 
 const registerScenarioTest = (file: string): void => {
@@ -69,6 +73,7 @@ const registerScenarioTest = (file: string): void => {
       shop.cluster.apply(namespacedObjects.map(withoutPause));
       for (const kind of scenario.lacks) shop.cluster.unserved.add(kind);
       await waitForDeployments(shop, scenario.objects);
+      if (scenario.ends === 'rejected metric-not-found') await waitMs(NEW_POD_SCRAPE_WAIT_MS);
       shop.cluster.apply(
         namespacedObjects.filter(({ spec }) => (spec as { paused?: boolean } | undefined)?.paused === true),
       );

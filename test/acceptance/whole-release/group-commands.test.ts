@@ -1,5 +1,6 @@
 // Tests that commands, cancellation and recovery treat a release of several Deployments as a whole.
 import { expect, test } from 'vitest';
+import { buildDeploymentManifest } from '../../sandbox/manifests.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import {
   buildGroupRelease,
@@ -76,6 +77,17 @@ test.each([
     expectGroupOnVersion(team, tag);
   }),
 );
+
+test('a sweep leaves a halted release to a person if only one Deployment got a hotfix', () =>
+  inGroupShop('apply', async (team) => {
+    blockStableUpdateOfApi(team);
+    expectStatus(await team.deploy(buildGroupRelease('2')), 'halted', 'promote-failed', 1);
+    team.cluster.apply([buildDeploymentManifest('web', 'hotfix')]);
+    await team.ready('shop', 'web');
+
+    expectStatus(await runCommandJob(team, 'sweep'), 'accepted', 'sweep-failed', 1);
+    expect(readGroupCanaryWeights(team)).toEqual([100, 100, 100]);
+  }));
 
 test('a cancellation rolls all back', () =>
   inGroupShop('helm', async (team) => {

@@ -32,6 +32,7 @@ const HPA = 'HorizontalPodAutoscaler/a';
 const scaler = (id: string, target = 'Deployment/web', bounds = {}) =>
   object(id, { spec: { scaleTargetRef: toRef(target), ...bounds } });
 const KEDA_HPA = withMetadata(scaler(HPA), { ownerReferences: [{ ...toRef('ScaledObject/b'), controller: true }] });
+const KEDA_WITHOUT_KIND = object('ScaledObject/a', { spec: { scaleTargetRef: { name: 'web' } } });
 const DROPPED = { installedObjects: [workload('StatefulSet/web', { replicas: null }), web(2)] };
 
 test.each<
@@ -47,6 +48,7 @@ test.each<
   ['other objects are deleted', { deleted: ['Secret/a', `${HPA}2`, `${HPA}/other`] }, true],
   ['the owner of its HPA is deleted', { live: [KEDA_HPA], deleted: ['ScaledObject/b'] }, false],
   ['it gets a ScaledObject', { live: [], added: [scaler('ScaledObject/a')] }, true],
+  ['its ScaledObject omits the kind', { live: [], added: [KEDA_WITHOUT_KIND] }, true],
   ['another namespace gets one', { live: [], added: [scaler('ScaledObject/a/other')] }, false],
   ['it is in another namespace', { next: workload('Deployment/web/other') }, false],
   ['the files never set `replicas`', { next: web(null) }, false],
