@@ -19,6 +19,11 @@ test.each([
   });
 });
 
+test.each(['+10m', '10m50us', '600000ms', '9m60.0s'])('reads the timeout %s as Go does', (timeout) => {
+  const result = parseHelmCommand(`upgrade web ./chart --timeout ${timeout}`, {});
+  expect(result).toMatchObject({ value: { timeoutMs: 600_000 } });
+});
+
 test('extracts the release, namespace, timeout and chart from a Helm command', () => {
   const result = parseHelmCommand(
     'helm upgrade -i -f a.yaml --timeout 1m30s -nshop --wait --atomic=false web ./chart --set image.tag=abcdef0,key=hunter2 --set x=$NONE',
