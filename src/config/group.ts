@@ -88,7 +88,7 @@ const checkGroupRelease = (specs: readonly Spec[], texts: readonly RawConfigText
     command !== 'rollback' && wholeRelease?.helmArguments == null && !wholeRelease?.applyPaths.length;
   if (!specs.some(lacksFiles)) return;
   const message =
-    'Several Deployments in one step need `helm` or `apply`. With `image` or `manifest`, use one job per Deployment, for example with a matrix';
+    'Several Deployments in one release need `helm` or `apply`. With `image` or `manifest`, release each one separately. In a workflow, a matrix does that';
   report('invalid-name', buildWholeInputPosition('deployment'), message);
 };
 

@@ -126,7 +126,7 @@ const isFailedReleaseRow = ({ releaseStatus }: ReleaseStatusRow): boolean =>
   ['failure', 'error'].includes(RELEASE_STATUS_DISPLAY[releaseStatus].state);
 
 const MIXED_OUTCOME_ADVICE =
-  'Clusters that are done keep the new version. Use `command: rollback` to revert them. The report of each run has its metrics and next steps.';
+  'Clusters that are done keep the new version. Use the `rollback` command to revert them. The report of each run has its metrics and next steps.';
 
 interface SharedCommentContent {
   readonly headline: InlineText;

@@ -128,7 +128,7 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout, cliName: CliName)
   if (commands.length === 0) return [nextSteps];
   return [
     nextSteps,
-    `With kubectl, run ${commands.length === 1 ? 'this command' : 'one of these commands'}. No job is running, so it takes effect at the next sweep or run.\n\n${toMarkdownCodeBlock(commands.join('\n'), 'sh')}`,
+    `With kubectl, run ${commands.length === 1 ? 'this command' : 'one of these commands'}. No run controls the rollout, so it takes effect at the next sweep or run.\n\n${toMarkdownCodeBlock(commands.join('\n'), 'sh')}`,
   ];
 };
 

@@ -30,7 +30,6 @@ import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toM
 import { adviseKeepingStablePodReady, explainStableOutage } from './outage.ts';
 import { getLastKnownWeight } from './subject.ts';
 import { formatOldAndNewVersion, formatShortImageVersion, hasStableOldVersion } from './versions.ts';
-import { INCOMPLETE_RELEASE_ADVICE } from './whole-release.ts';
 
 type PinnedField = PinnedAutoscaler['pinnedFields'][number];
 
@@ -112,7 +111,11 @@ const CHANGED_STABLE_ADVICE = inlineText`The canary is gone, and no rollout is o
 export const renderHaltedRolloutAdvice = (rollout: Rollout, cliName: CliName): readonly string[] => {
   if (rollout.phase !== 'halted') return [];
   if (wasStableChangedAfterPromotion(rollout)) return [`**What to do.** ${toMarkdown(CHANGED_STABLE_ADVICE)}`];
-  if (hasHaltedAfterCleanup(rollout)) return [INCOMPLETE_RELEASE_ADVICE];
+  if (hasHaltedAfterCleanup(rollout)) {
+    const rollback = describeCommand(cliName, 'rollback', rollout.plan.target);
+    const advice = inlineText`Stable has the new version, and no rollout is open. Fix the cause and run again to apply the rest. To undo the release, run ${rollback}.`;
+    return [`**What to do.** ${toMarkdown(advice)}`];
+  }
   if (rollout.reason?.code === 'lock-lost') {
     return [
       `**What to do.** ${toMarkdown(inlineText`Nothing. This run has stopped, and the run that holds the lock continues the rollout. The ${inlineCode('status')} command shows its progress.`)}`,
@@ -260,7 +263,9 @@ const renderRecoveryCommandBlocks = (rollout: Rollout): readonly string[] => {
       '**Undo**',
       buildAnnotateGroup('abort') === null ? [] : [revertStableGroup, buildAnnotateGroup('abort')],
     ),
-    ...manualUndo.map((text) => `<details><summary>Undo by hand, if no job can run</summary>\n\n${text}\n\n</details>`),
+    ...manualUndo.map(
+      (text) => `<details><summary>Undo by hand, if no run can start</summary>\n\n${text}\n\n</details>`,
+    ),
   ];
 };
 

@@ -32,7 +32,7 @@ export const buildServicesHeadline = ({ cluster, rows }: ServicesReport): Inline
 };
 
 const MIXED_OUTCOME_ADVICE =
-  'Services that are done keep the new version. Use `command: rollback` to revert them. The report of each run has its metrics and next steps.';
+  'Services that are done keep the new version. Use the `rollback` command to revert them. The report of each run has its metrics and next steps.';
 
 export const renderServicesComment = (report: ServicesReport): string =>
   renderSharedStatusComment({

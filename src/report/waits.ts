@@ -187,7 +187,7 @@ export const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
   const { startedAt, finishedAt } = rollout.record;
   const { pausedBetweenJobsMs } = rollout.control;
   const betweenJobsNote =
-    pausedBetweenJobsMs === 0 ? '' : `, ${formatDuration(pausedBetweenJobsMs)} of it between jobs`;
+    pausedBetweenJobsMs === 0 ? '' : `, ${formatDuration(pausedBetweenJobsMs)} of it between runs`;
   if (finishedAt !== null)
     return `${formatClockMinute(startedAt)} to ${formatUtcTimeToMinute(finishedAt, startedAt)}${betweenJobsNote}`;
   return `since ${formatUtcTimeToMinute(startedAt, now)} (${formatDuration(getRolloutElapsedMs(rollout, now))}${betweenJobsNote})${describeTimeLeft(rollout, now)}`;

@@ -1,7 +1,7 @@
 // Reports on the resources that a release with the `helm` or `apply` input changes in addition to the Deployment.
 import { describeObjectChanges, type PlannedWholeRelease } from '../base/model/whole-release.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
-import { inlineCode, inlineMessage, inlineText, toMarkdown } from './inline.ts';
+import { inlineMessage, inlineText, toMarkdown } from './inline.ts';
 
 /** A line must have room for fifty changes and the Jobs that follow them. */
 const MAX_LINE_LENGTH = 5_000;
@@ -13,7 +13,3 @@ export const buildHelmOrApplyChangesSection = (plan: PlannedWholeRelease | undef
   );
   return buildReportSection(null, [lines.join('\n')]);
 };
-
-export const INCOMPLETE_RELEASE_ADVICE = `**What to do.** ${toMarkdown(
-  inlineText`Stable has the new version, and no rollout is open. Fix the cause and run again to apply the rest, or undo the release with the ${inlineCode('rollback')} command.`,
-)}`;

@@ -226,7 +226,7 @@ const INSTALL_HINTS: ReadonlyMap<string, string> = new Map([
 
 const formatInstallHint = (exec: ExecPlugin): string => {
   const hint = INSTALL_HINTS.get(getPluginFileName(exec));
-  return `: install it in an earlier step${hint === undefined ? '' : `; ${hint}`}`;
+  return `: install it first${hint === undefined ? '' : `; ${hint}`}`;
 };
 
 const getPluginFileName = ({ command }: ExecPlugin): string => command.split(/[\\/]/).at(-1) ?? '';

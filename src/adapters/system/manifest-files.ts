@@ -81,7 +81,7 @@ export const findManifestFiles = (
     ? [fullPath]
     : globSync(path, { cwd: workspace }).map((match) => resolve(workspace, match));
   if (matches.length === 0)
-    return rejectManifestPath('does not exist. Check the path, and add a checkout step before this one');
+    return rejectManifestPath('does not exist. Check the path, and that the repository is checked out');
   const files = [...new Set(matches.sort().flatMap(listManifestFiles))];
   const roots = [workspace, tempFolder, ...commandLinePaths];
   if ([...matches, ...files].some((file) => existsSync(file) && !roots.some((root) => isPathInsideFolder(root, file))))

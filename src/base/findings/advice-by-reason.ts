@@ -52,8 +52,8 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'object-exists': 'Rename or remove that object, and run again',
   'refused-by-cluster': 'Fix what the API server rejected, and run again',
   'cluster-unreachable':
-    'Check that the kubeconfig is complete and for the right cluster, that the runner can reach the API server, and that the credentials are still valid',
-  'metrics-unreachable': 'Check the address of the metrics provider, and that the runner can reach it',
+    'Check that the kubeconfig is complete and for the right cluster, that this machine can reach the API server, and that the credentials are still valid',
+  'metrics-unreachable': 'Check the address of the metrics provider, and that this machine can reach it',
   'metric-not-found': 'Check the metric names and labels, and that stable gets requests',
   'metric-invalid': 'Correct the query, and run again',
   'migration-failed': 'Check the logs of the Job and the state of the database, then run again',

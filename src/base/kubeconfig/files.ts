@@ -128,7 +128,7 @@ const parsePathPerLine = (input: string, environment: ProcessEnvironment): reado
 const requireClusterInKubeconfig = (document: KubeconfigDocument, sourceDescription: string): KubeconfigResult => {
   if (document.clusters.length > 0) return ok({ document, sourceDescription });
   const why = isEmptyKubeconfig(document)
-    ? '. If it is empty, check that an earlier step wrote it and that its secret is set. Workflows from forks get no secrets'
+    ? '. If it is empty, check that it was written first and that its secret is set. Workflows from forks get no secrets'
     : '';
   return createKubeconfigError('kubeconfig-wrong-content', `No clusters are defined in ${sourceDescription}${why}`);
 };

@@ -67,7 +67,7 @@ const requireRelatedInput = (reader: ConfigReader, name: InputName, reason: stri
   if (reader.getInput(name) === null)
     reader.report(
       locateInput(reader, name),
-      `\`${name}\` is missing. ${reason}. Set it in the workflow`,
+      `\`${name}\` is missing. ${reason}. Set it as an input or flag`,
       'missing-input',
     );
   return reader.getInput(name) !== null;
@@ -133,7 +133,7 @@ const listClusterProblems = (names: readonly string[], cluster: string | null): 
   }
   if (problems.length === 0 && cluster !== null && !names.includes(cluster))
     problems.push(
-      `This job's \`cluster-name\`, ${quoteUserValue(cluster)}, is not in \`clusters\`${suggestClosestName(cluster, names)}`,
+      `This run's \`cluster-name\`, ${quoteUserValue(cluster)}, is not in \`clusters\`${suggestClosestName(cluster, names)}`,
     );
   return problems;
 };
@@ -146,7 +146,7 @@ const readClustersInput = (reader: ConfigReader, cluster: string | null): NonNul
   if (readTextInput(reader, 'commit-status') === 'false' && reader.getInput('page') === null)
     problems.push('`clusters` coordinates jobs through commit statuses. Remove `commit-status: false`');
   for (const problem of problems) reader.report(tree.place, problem);
-  requireRelatedInput(reader, 'cluster-name', "It identifies this job's entry in `clusters`");
+  requireRelatedInput(reader, 'cluster-name', "It identifies this run's entry in `clusters`");
   const hasLocation = requireRelatedInput(
     reader,
     'namespace',
@@ -203,7 +203,7 @@ const readServicesInput = (reader: ConfigReader, cluster: string | null): readon
     !qualifiedNames.includes(`${namespace}/${currentDeployment}`)
   )
     problems.push(
-      `This job's Deployment, ${quoteUserValue(`${namespace}/${currentDeployment}`)}, is not in \`services\`${suggestClosestName(currentDeployment, names)}`,
+      `This run's Deployment, ${quoteUserValue(`${namespace}/${currentDeployment}`)}, is not in \`services\`${suggestClosestName(currentDeployment, names)}`,
     );
   for (const problem of problems) reader.report(tree.place, problem);
   return hasLocation && problems.length === 0 ? qualifiedNames : null;
@@ -220,7 +220,7 @@ const readStatusPageSettings = (reader: ConfigReader): PageSettings | null => {
   if (hint !== null) reader.warn('page-folder-suspect', `\`page\` is used as a folder name, such as \`site\`. ${hint}`);
   const problems: string[] = [];
   if (readTextInput(reader, 'command') !== 'status')
-    problems.push('`page` requires `command: status`. Move it to a separate step');
+    problems.push('`page` requires the `status` command. Run that separately');
   const pathProblem = findWorkspacePathProblem(folder, 'the status page folder');
   if (pathProblem !== null) problems.push(pathProblem);
   if (reader.getInput('cluster-name') === null)

@@ -299,7 +299,7 @@ const listAuthSettingConflicts = ({ values }: CloudAuthSettings): readonly strin
     );
   if (values.has('service-account') && !values.has('provider'))
     problems.push(
-      '`service-account` requires `provider`. Set it, or remove both and run google-github-actions/auth in an earlier step',
+      '`service-account` requires `provider`. Set it, or remove both and run google-github-actions/auth first',
     );
   return problems;
 };

@@ -30,7 +30,7 @@ const fixDigestSyntax = (image: string): string =>
  */
 const JSON_OBJECT = /^\s*\{\s*"[^"\n]*"\s*:\s*[[{]/;
 const JSON_OBJECT_MESSAGE =
-  'This is a JSON object, not an image. Extract the image with `fromJSON(…)` in the expression, or with `jq -r` in an earlier step';
+  'This is a JSON object, not an image. Extract the image with `fromJSON(…)` in the expression, or with `jq -r` beforehand';
 
 /**
  * Explains why the text before `=` is not a container name. Users often paste `kubectl set image` arguments, such as

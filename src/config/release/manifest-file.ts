@@ -43,7 +43,11 @@ export const readManifestFileObjects = (reader: ConfigReader): ManifestFile | nu
   const result = reader.readWorkspaceFile(path);
   if (result.kind === 'missing')
     return reject(
-      describeMissingFile(path, 'Check that an earlier step checks out or generates it', reader.readWorkspaceFile),
+      describeMissingFile(
+        path,
+        'Check the path, and that the file is checked out or generated',
+        reader.readWorkspaceFile,
+      ),
     );
   if (result.kind === 'refused')
     return reject(explainFolderPassedAsManifest(path, result.inside ?? [], result.why, reader));
@@ -75,7 +79,7 @@ const explainFolderPassedAsManifest = (
   { readWorkspaceFile }: Pick<ConfigReader, 'readWorkspaceFile'>,
 ): string => {
   if (yamlFiles.some((file) => CHART_FILE.test(file)))
-    return `${quoteUserValue(path)} is a Helm chart. Render it in an earlier step with \`helm template\`, using the release's name and values, and pass the output file`;
+    return `${quoteUserValue(path)} is a Helm chart. Render it first with \`helm template\`, using the release's name and values, and pass the output file`;
   const files = yamlFiles.slice(0, MAX_FOLDER_FILES).map((file) => {
     const result = readWorkspaceFile(file);
     return { file, text: result.kind === 'read' ? result.text : null };

@@ -145,7 +145,7 @@ const applyImageToContainer = (
   const [overriddenContainer] = imageByContainer.keys();
   const advice =
     overriddenContainer === undefined
-      ? 'Set `image`, or substitute it in an earlier step'
+      ? 'Set `image`, or substitute it beforehand'
       : `\`image\` only covers ${quoteUserValue(overriddenContainer)}. Add the line ${quoteUserValue(`${name}=IMAGE`)}`;
   // Kustomize merges containers by name, so a patch with a wrong name adds a container without an image:
   // https://github.com/kubernetes-sigs/kustomize/issues/5118

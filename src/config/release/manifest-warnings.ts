@@ -50,7 +50,7 @@ const findEnvPlaceholders = (containers: readonly UnknownRecord[]): readonly str
     .map(({ name }) => quoteUserValue(String(name)));
   if (names.length === 0) return [];
   return [
-    `The placeholder in ${names.slice(0, MAX_SHOWN_WARNINGS).join(', ')} is not substituted, so the pods would get it literally. Substitute it in an earlier step, or read the value from a Secret`,
+    `The placeholder in ${names.slice(0, MAX_SHOWN_WARNINGS).join(', ')} is not substituted, so the pods would get it literally. Substitute it beforehand, or read the value from a Secret`,
   ];
 };
 
@@ -66,7 +66,7 @@ const findArgumentPlaceholders = (container: UnknownRecord): readonly string[] =
   const name = /\$\{([A-Z][A-Z0-9_]{0,62})\}/.exec(words.join(' '))?.[1];
   if (name === undefined || words.some((word) => /^-[a-z]*c[a-z]*$/.test(word))) return [];
   return [
-    `Kubernetes does not expand ${quoteUserValue(`\${${name}}`)} in the arguments of container ${quoteUserValue(String(container['name']))}. Use ${quoteUserValue(`$(${name})`)} for a container environment variable, or substitute it in an earlier step`,
+    `Kubernetes does not expand ${quoteUserValue(`\${${name}}`)} in the arguments of container ${quoteUserValue(String(container['name']))}. Use ${quoteUserValue(`$(${name})`)} for a container environment variable, or substitute it beforehand`,
   ];
 };
 
@@ -96,7 +96,7 @@ const findUnresolvedEnvReferences = (container: UnknownRecord): readonly string[
     if (unresolvedName === undefined) continue;
     const message = firstIndexByName.has(unresolvedName)
       ? `${quoteUserValue(String(name))} refers to ${quoteUserValue(unresolvedName)}, which is defined later, so Kubernetes does not expand it. Define that variable first`
-      : `${quoteUserValue(String(name))} refers to an undefined variable, so Kubernetes does not expand its \`$(…)\`. Define the variable first, or substitute it in an earlier step`;
+      : `${quoteUserValue(String(name))} refers to an undefined variable, so Kubernetes does not expand its \`$(…)\`. Define the variable first, or substitute it beforehand`;
     messages.push(message);
   }
   return messages;

@@ -21,7 +21,7 @@ export const findContentInsteadOfPathProblem = (value: string, fileDescription: 
     return `Expected the path of ${fileDescription}, got a kubeconfig. Pass it as \`kubeconfig\``;
   const text = kubeconfig.kind === 'content' ? kubeconfig.text : value;
   if (!/^[\w-]+:\s|^\{\s*"/m.test(text)) return null;
-  return `Expected the path of ${fileDescription}, got file content. Commit it as a file, or write it to one in an earlier step`;
+  return `Expected the path of ${fileDescription}, got file content. Commit it as a file, or write it to one beforehand`;
 };
 
 /**

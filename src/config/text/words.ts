@@ -41,13 +41,13 @@ export const describeUnexpandedVariable = (text: string): string | null => {
     return `\`{{ … }}\` is not evaluated. Workflow expressions start with \`$\`, as in \`\${{ … }}\``;
   const [variable, ...names] = NON_POSIX_VARIABLE.exec(text) ?? [];
   if (variable !== undefined)
-    return `${quoteUserValue(variable)} is not expanded here. Use \`\${{ ${translateNonPosixVariable(names.join(''))} }}\` in the workflow`;
+    return `${quoteUserValue(variable)} is not expanded here. In a workflow, use \`\${{ ${translateNonPosixVariable(names.join(''))} }}\``;
   if (text.includes('$('))
-    return "Inputs do not go through a shell, so `$(…)` is not run. Run it in an earlier step and use that step's output";
+    return 'Inputs do not go through a shell, so `$(…)` is not run. Run it beforehand, and pass its output';
   const name = /\$\{?([A-Za-z_]\w*)/.exec(text)?.[1];
   return name === undefined
     ? null
-    : `The shell variable \`$${name}\` is not expanded here. Use \`\${{ ${toWorkflowExpression(name)} }}\` in the workflow`;
+    : `The shell variable \`$${name}\` is not expanded here. In a workflow, use \`\${{ ${toWorkflowExpression(name)} }}\``;
 };
 
 /** Formats names as a comma-separated list, each in backticks. */

@@ -44,6 +44,6 @@ export const checkEmptyNamespace = async (
   const isEmpty = lists.size > 0 && [...lists.values()].every((objects) => objects.length === 0);
   const missingFinding = isEmpty ? await checkNamespaceExists(cluster, namespace, signal) : null;
   if (missingFinding === null || !mayBeFirstRelease) return missingFinding;
-  const createAdvice = `For a first release, create it in an earlier step: \`kubectl create namespace ${namespace}\`.`;
+  const createAdvice = `For a first release, create it beforehand: \`kubectl create namespace ${namespace}\`.`;
   return { ...missingFinding, advice: `${missingFinding.advice} ${createAdvice}` };
 };

@@ -65,7 +65,7 @@ const sweepControllerRelease = async (
   const failure = findHaltReason(release, now - note.startedAt);
   const continuesReason = createOutcomeReason(
     'paused',
-    `No job is following the release. ${snapshot.controller.title} continues it`,
+    `No run is following the release. ${snapshot.controller.title} continues it`,
   );
   const rollout =
     failure === null && release.rollout.phase === 'rolling-back'

@@ -52,7 +52,7 @@ export const buildChartTimeAxis = (rollout: Rollout, now: Ms): ChartTimeAxis | n
   };
   const [unit, unitMs] = selectTimeUnit(computeShownMs(to));
   const pauseNote =
-    longPauses.length === 0 ? '' : `, without ${formatDuration(to - from - computeShownMs(to))} between jobs`;
+    longPauses.length === 0 ? '' : `, without ${formatDuration(to - from - computeShownMs(to))} between runs`;
   const title = `${unit} since ${formatUtcTimeToSecond(from, to)}${pauseNote}`;
   return { from, to, title, toX: (at) => computeShownMs(at) / unitMs };
 };

@@ -63,7 +63,7 @@ export const buildExternalControllerHeadline = (
     case 'halted':
       return inlineText`⛔ ${name}: ${newVersion} halted: ${toHeadlineClause(reason?.text ?? '', now)}`;
     case 'left':
-      return inlineText`🟠 ${name}: ${newVersion} is in progress, and no job follows it: ${statusText}`;
+      return inlineText`🟠 ${name}: ${newVersion} is in progress, and no run follows it: ${statusText}`;
     default:
       return inlineText`${rollout.control.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${newVersion}: ${statusText}`;
   }

@@ -56,7 +56,7 @@ export const describeWhatExternalControllerRuns = (
   const workflowMetricsNote =
     metrics.length === 0
       ? inlineText``
-      : inlineText` While a job follows it, ${joinInline(
+      : inlineText` While a run follows it, ${joinInline(
           metrics.map(({ name }) => formatMetricName({ metrics }, name)),
           ', ',
         )} from the workflow can also abort it.`;
@@ -121,10 +121,10 @@ const describeUnmonitoredPeriod = (
   now: Ms,
 ): InlineText | null => {
   if (controllerState?.wasRecentlyPolled === false && (phase === 'promoted' || phase === 'rolled-back'))
-    return inlineText`No job was following the release when it ended. The result was read at ${formatUtcTimeToMinute(now, now)}${phase === 'promoted' ? '' : ', and the release may have reached a later step than shown here'}.`;
+    return inlineText`No run was following the release when it ended. The result was read at ${formatUtcTimeToMinute(now, now)}${phase === 'promoted' ? '' : ', and the release may have reached a later step than shown here'}.`;
   return gap === undefined
     ? null
-    : inlineText`No job followed it from ${formatUtcTimeToMinute(gap.from, now)} to ${formatUtcTimeToMinute(gap.to, now)}.`;
+    : inlineText`No run followed it from ${formatUtcTimeToMinute(gap.from, now)} to ${formatUtcTimeToMinute(gap.to, now)}.`;
 };
 
 /**

@@ -19,4 +19,4 @@ users: httproute/web
 ends: rejected cluster-unreachable
 rules: [api-unreachable]
 shows: [certificate-authority-data]
-hides: [local address of this runner, this runner can reach it]
+hides: [local address of this machine, this machine can reach it]

@@ -12,4 +12,4 @@ with:
 ends: rejected cluster-unreachable
 rules: [api-unreachable]
 shows: [aws-iam-authenticator]
-hides: [this runner can reach it, local address of this runner]
+hides: [this machine can reach it, local address of this machine]

@@ -23,4 +23,4 @@ with:
         token: eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6c2hvcDpkZXBsb3llciIsImlhdCI6MTU1NDE2MzIwMCwiZXhwIjoxNTg1Njk5MjAwfQ.c2lnbmF0dXJl
 ends: rejected cluster-unreachable
 rules: [api-unreachable]
-hides: [this runner can reach it, eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6c2hvcDpkZXBsb3llciIsImlhdCI6MTU1NDE2MzIwMCwiZXhwIjoxNTg1Njk5MjAwfQ.c2lnbmF0dXJl]
+hides: [this machine can reach it, eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6c2hvcDpkZXBsb3llciIsImlhdCI6MTU1NDE2MzIwMCwiZXhwIjoxNTg1Njk5MjAwfQ.c2lnbmF0dXJl]

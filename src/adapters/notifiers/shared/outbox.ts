@@ -42,7 +42,7 @@ const buildUnreachableError = (
   const code = /\bE[A-Z_]{4,20}\b/.exec(message)?.[0] ?? 'the connection failed';
   const isUnsent = /REFUSED|NOTFOUND|EAI_|UNREACH/.test(code);
   return new DeliveryError(
-    `it is unreachable (${code}). Check that the runner can reach it`,
+    `it is unreachable (${code}). Check that this machine can reach it`,
     isUnsent ? 'passing' : 'unanswered',
   );
 };

@@ -110,14 +110,14 @@ const createProxiedQuerySender =
 const suggestServiceAddress = ({ url }: UrlAddress, message: string): string => {
   const { protocol, hostname, port, pathname } = new URL(url);
   if (/^(?:localhost|127\..*|\[::1\])$/.test(hostname) && message.includes('ECONNREFUSED'))
-    return '. This address is the runner itself. For an in-cluster Prometheus, use `service://NAMESPACE/NAME:PORT`';
+    return '. This address is this machine itself. For an in-cluster Prometheus, use `service://NAMESPACE/NAME:PORT`';
   const [, name, namespace = 'NAMESPACE'] =
     /^([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9.-]+)?)?)?$/.exec(hostname) ?? [];
   if (name === undefined || !/ENOTFOUND|EAI_AGAIN/.test(message)) return '';
   const isHttps = protocol === 'https:';
   const service = `${isHttps ? 'https:' : ''}${name}:${port || (isHttps ? '443' : '80')}`;
   const suggestion = `service://${namespace}/${service}${pathname.replace(/\/+$/, '')}`;
-  return `. The runner cannot resolve cluster DNS names. For an in-cluster Service, use \`${suggestion}\``;
+  return `. This machine cannot resolve cluster DNS names. For an in-cluster Service, use \`${suggestion}\``;
 };
 
 /**

@@ -231,7 +231,7 @@ const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout
 const describePausedRollout = (rollout: Rollout, now: Ms): string => {
   const { plan, reason, control } = rollout;
   const remainingMs = Math.max(0, (control.paused?.since ?? now) + plan.policy.holdMs - now);
-  return `Paused with the ${isControlDeployed(rollout.analysis) ? "old version in the canary's place" : 'canary'} ${describeConfirmedWeight(rollout)}. ${reason?.text ?? ''}. Only a sweep checks it until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
+  return `Paused with the ${isControlDeployed(rollout.analysis) ? "old version in the canary's place" : 'canary'} ${describeConfirmedWeight(rollout)}. ${reason?.text ?? ''}. Only a sweep checks it until a run resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
 };
 
 // --- commands and approvals ---------------------------------------------------

@@ -102,7 +102,7 @@ export const parseHelmCommand = (
 ): Result<HelmCommand, readonly Finding[]> => {
   const splitResult = splitShellWords(line.trim(), environment);
   if (!splitResult.ok) {
-    const advice = 'Write one Helm command, and compute its values in an earlier step';
+    const advice = 'Write one Helm command, and compute its values beforehand';
     return problem([createFinding('helm-arguments', { where: 'helm', message: splitResult.problem, advice })]);
   }
   const { words, unsetVariables, expandedVariables } = splitResult.value;

@@ -42,7 +42,7 @@ const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult
     const hasRepository = Boolean(flags.findLast(({ name }) => name === '--repo')?.value);
     const localEntry = hasRepository ? null : context.tools.readPath(chart);
     if (localEntry === null && !hasRepository && /^[./]/.test(chart)) {
-      const advice = 'Check the path, and add a checkout step before this one';
+      const advice = 'Check the path, and that the repository is checked out';
       return problem(
         createFinding('helm-failed', { where: 'helm', message: 'The path of the chart does not exist', advice }),
       );

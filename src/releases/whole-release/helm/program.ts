@@ -82,7 +82,7 @@ export const reportHelmFailure = (
   action: string,
 ): Result<never, Finding> => {
   if (result.kind === 'not-installed') {
-    const advice = 'Install Helm 3.13 or later in an earlier step, for example with azure/setup-helm';
+    const advice = 'Install Helm 3.13 or later. In a workflow, azure/setup-helm does that';
     return problem(
       createFinding('program-not-installed', { where: 'helm', message: '`helm` is not on the PATH', advice }),
     );

@@ -132,7 +132,7 @@ const buildKustomization = async (
   if (buildResult.kind !== 'exited') buildResult = await reader.tools.run('kubectl', ['kustomize', folder]);
   if (buildResult.kind === 'not-installed') {
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
-    const advice = 'Install one of them in an earlier step';
+    const advice = 'Install one of them';
     return problem([createFinding('program-not-installed', { where: input, message, advice })]);
   }
   if (buildResult.code === 0) return parseManifestFile(reader, input, `kustomize build ${path}`, buildResult.stdout);

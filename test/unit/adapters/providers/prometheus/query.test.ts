@@ -122,7 +122,7 @@ test.each([
   });
 });
 
-test('explains that an unreachable localhost is the runner itself', async () => {
+test('explains that an unreachable localhost is this machine itself', async () => {
   const runQuery = createPrometheusQueryRunner({
     spec: { address: { kind: 'url', url: 'http://localhost:9090' }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'connect ECONNREFUSED 127.0.0.1:9090' }) },
@@ -130,7 +130,7 @@ test('explains that an unreachable localhost is the runner itself', async () => 
   });
 
   expect(await runQuery('up', null, signal)).toMatchObject({
-    problem: { message: expect.stringContaining('is the runner itself') },
+    problem: { message: expect.stringContaining('is this machine itself') },
   });
 });
 

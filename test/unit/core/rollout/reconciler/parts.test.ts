@@ -436,7 +436,7 @@ test.each(['https://127.0.0.1:6443', 'https://localhost:6443', 'https://0.0.0.0:
   (server) => {
     const finding = toApiErrorFinding({ kind: 'unreachable', message: 'connect ECONNREFUSED' }, 'x', server);
 
-    expect(finding.advice).toContain('a local address of this runner');
+    expect(finding.advice).toContain('a local address of this machine');
   },
 );
 
