@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { retry } from '../../base/calls/retry.ts';
 import { listKubeconfigCredentials } from '../../base/kubeconfig/credentials.ts';
 import type { KubeconfigProblem } from '../../base/kubeconfig/document.ts';
@@ -203,8 +204,10 @@ const sendWithRetries = async (
   return retry(() => send(call, signal), {
     maxAttempts: MAX_READ_ATTEMPTS,
     shouldRetry: (outcome) => getRetryDelayMs(outcome) !== null && Date.now() < giveUpAt && !signal.aborted,
-    beforeRetry: (index, outcome) =>
-      sleepUnlessAborted(Math.max(getRetryDelayMs(outcome) ?? 0, INITIAL_BACKOFF_MS * 3 ** index), signal),
+    beforeRetry: (index, outcome) => {
+      const waitMs = Math.max(getRetryDelayMs(outcome) ?? 0, INITIAL_BACKOFF_MS * 3 ** index);
+      return sleep(waitMs, undefined, { signal }).catch(() => undefined);
+    },
   });
 };
 
@@ -219,15 +222,3 @@ const getRetryDelayMs = (outcome: SendOutcome): number | null => {
   const waitMs = retryAfterMs ?? 0;
   return waitMs > MAX_RETRY_AFTER_MS ? null : waitMs;
 };
-
-/** The sleep ends early, without an error, if the signal aborts. */
-const sleepUnlessAborted = (waitMs: number, signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    const timer = setTimeout(finishSleep, waitMs);
-    function finishSleep(): void {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', finishSleep);
-      resolve();
-    }
-    signal.addEventListener('abort', finishSleep, { once: true });
-  });

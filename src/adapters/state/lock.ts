@@ -4,7 +4,7 @@ import { createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { CallProblem, Cluster } from '../../base/ports/cluster.ts';
 import type { LockHolder, StateWriteResult } from '../../base/ports/state-store.ts';
-import type { Ms } from '../../base/util/units.ts';
+import type { Json, Ms } from '../../base/util/units.ts';
 
 /** How long a Lease must go unrenewed, on the observer's own clock, before its holder counts as dead. */
 export const LEASE_SECONDS = 30;
@@ -221,19 +221,19 @@ export const buildLockAnnotations = ({ holder, token }: LockClaim): Readonly<Rec
   ...(holder.runUrl === null ? {} : { [LOCK_RUN_URL_ANNOTATION]: holder.runUrl }),
 });
 
-const buildLeaseCreateRequest = (ref: ObjectRef, claim: LockClaim, now: Ms): WriteRequest => ({
-  verb: 'create',
-  ref,
-  contentType: 'application/json',
-  body: {
-    apiVersion: ref.apiVersion,
-    kind: ref.kind,
-    metadata: {
-      name: ref.name,
-      namespace: ref.namespace,
-      labels: STATE_LABELS,
-      annotations: buildLockAnnotations(claim),
-    },
+/** Creates the Lease or the state ConfigMap. Both name the run that holds the lock. */
+export const buildClaimedCreateRequest = (
+  ref: ObjectRef,
+  claim: LockClaim,
+  content: Record<string, Json>,
+): WriteRequest => {
+  const { apiVersion, kind, name, namespace } = ref;
+  const metadata = { name, namespace, labels: STATE_LABELS, annotations: buildLockAnnotations(claim) };
+  return { verb: 'create', ref, contentType: 'application/json', body: { apiVersion, kind, metadata, ...content } };
+};
+
+const buildLeaseCreateRequest = (ref: ObjectRef, claim: LockClaim, now: Ms): WriteRequest =>
+  buildClaimedCreateRequest(ref, claim, {
     spec: {
       holderIdentity: claim.holder.id,
       leaseDurationSeconds: LEASE_SECONDS,
@@ -241,8 +241,7 @@ const buildLeaseCreateRequest = (ref: ObjectRef, claim: LockClaim, now: Ms): Wri
       renewTime: formatMicroTime(now),
       leaseTransitions: 0,
     },
-  },
-});
+  });
 
 /**
  * Builds the patch that takes over a Lease. It tests the `resourceVersion`, so only one of two runs that find the same

@@ -1,6 +1,6 @@
 import { retry } from '../../base/calls/retry.ts';
 import { buildAnnotationPointer, JsonPatch } from '../../base/kube/json-patch.ts';
-import { CONFIG_MAP, type KubeObject, type WriteRequest } from '../../base/kube/objects.ts';
+import { CONFIG_MAP, type KubeObject } from '../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef, type ResourceKind } from '../../base/kube/refs.ts';
 import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
@@ -10,6 +10,7 @@ import type { AcquireLockResult, SavedRollout, StateStore, StateWriteResult } fr
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import { createCommandChannel } from './commands.ts';
 import {
+  buildClaimedCreateRequest,
   buildConditionalDeleteRequest,
   buildLockAnnotations,
   createLeaseLock,
@@ -24,7 +25,6 @@ import {
   LOCK_TOKEN_ANNOTATION,
   type Lock,
   type LockClaim,
-  STATE_LABELS,
 } from './lock.ts';
 import { deserialiseState, serialiseReservation, serialiseState } from './saved-group.ts';
 import { describeRolloutPosition, MAX_STATE_BYTES, type StateBounds } from './saved-rollout.ts';
@@ -402,26 +402,8 @@ const checkLeaseOwnership = async (
   return { kind: 'lost', how: describeLeaseLoss(lease.value) };
 };
 
-const createStateConfigMap = (context: StoreContext, claim: LockClaim, data: ConfigMapData, signal: AbortSignal) => {
-  const { ref } = context;
-  const request: WriteRequest = {
-    verb: 'create',
-    ref,
-    contentType: 'application/json',
-    body: {
-      apiVersion: ref.apiVersion,
-      kind: ref.kind,
-      metadata: {
-        name: ref.name,
-        namespace: ref.namespace,
-        labels: STATE_LABELS,
-        annotations: buildLockAnnotations(claim),
-      },
-      data,
-    },
-  };
-  return context.cluster.send(request, { dryRun: false, signal });
-};
+const createStateConfigMap = (context: StoreContext, claim: LockClaim, data: ConfigMapData, signal: AbortSignal) =>
+  context.cluster.send(buildClaimedCreateRequest(context.ref, claim, { data }), { dryRun: false, signal });
 
 /** Deletes the state ConfigMap. It is deleted before the Lease, so that no state is left without its Lease. */
 const deleteStateConfigMap = async (
