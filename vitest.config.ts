@@ -21,7 +21,10 @@ const selectFolders = (name: string, folders: readonly string[], exceptions: rea
 
 const VIRTUAL_TIME_FOLDERS = '{acceptance,explore,scenarios,sandbox}';
 
-/** Uses one more worker than there are cores, because real processes mostly wait. */
+/**
+ * Uses one more worker than there are cores, because real processes mostly wait. `npm test` overrides this, because
+ * each worker loads and compiles all modules again.
+ */
 const WORKERS = availableParallelism() + 1;
 
 /**

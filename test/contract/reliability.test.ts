@@ -54,7 +54,7 @@ describe('the documented failure modes', () => {
         : existsSync(join(REPOSITORY_ROOT, 'test', `${name}.test.ts`));
     const referencedTests = new Set(testsByFailureMode.flatMap(({ tests }) => tests));
 
-    expect(known).toEqual(expect.arrayContaining(['good', 'cancel']));
+    expect(known).toEqual(expect.arrayContaining(['good', 'crash']));
     expect([...referencedTests].filter((name) => !exists(name))).toEqual([]);
   });
 

@@ -217,7 +217,7 @@ export const planMultiObjectRelease = async (
   const { via, changes, migrations, configCopies } = planned.plan;
   if (changes.length > MAX_OBJECT_CHANGES || Math.max(migrations.length, configCopies.length) > 200) {
     const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
-    const advice = 'Release a part of it in a separate step';
+    const advice = 'Release a part of it separately';
     return problem([createFinding('application-too-large', { where: via, message, advice })]);
   }
   const movingTags = await planMovingTags(planning, planned, report);

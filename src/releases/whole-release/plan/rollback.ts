@@ -35,7 +35,7 @@ export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
   createFinding('rollback-released-apart', {
     where: 'deployment',
     message: `The last release of ${names.join(', ')} was not made together with the other Deployments`,
-    advice: `Roll back ${names.join(', ')} in a separate step first, or release the earlier commit`,
+    advice: `Roll back ${names.join(', ')} separately first, or release the earlier commit`,
   });
 
 /** Reports the missing permissions together, with their Role. If none is missing, reports the errors as they are. */
