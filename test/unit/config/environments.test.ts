@@ -231,7 +231,7 @@ describe('multi-cluster inputs', () => {
     [{ namespace: 'shop', clusters: 'eu' }, buildErrorMatcher('missing-input', 'cluster-name')],
     [{ 'cluster-name': 'eu', clusters: 'eu' }, buildErrorMatcher('missing-input', 'namespace')],
     [{ 'deployment-record': 'true' }, buildErrorMatcher('missing-input', 'environment')],
-    [{ ...EU, page: 'site' }, buildErrorMatcher('invalid-input', 'page', '`status` command')],
+    [{ ...EU, page: 'site' }, buildErrorMatcher('invalid-input', 'page', 'status')],
     [{ command: 'status', page: 'site' }, buildErrorMatcher('invalid-input', 'page', 'cluster-name')],
     [{ ...EU, command: 'status', page: '../site' }, buildErrorMatcher('invalid-input', 'page', '../site')],
     [
