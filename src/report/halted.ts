@@ -8,6 +8,7 @@ import type { ContainerImage } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import type { ExistingCanary, PinnedAutoscaler, RevisionStrategy, Target } from '../base/model/target.ts';
+import { isRollbackPlan } from '../base/model/whole-release.ts';
 import { formatTime, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Json } from '../base/util/units.ts';
 import {
@@ -104,6 +105,18 @@ const listResourcesCopiedForCanary = ({ copiedResources }: Target): readonly str
 
 const CHANGED_STABLE_ADVICE = inlineText`The canary is gone, and no rollout is open. Find out what changed stable. Unless that was a hotfix, release again.`;
 
+const adviseOnIncompleteRelease = (target: Target, cliName: CliName): InlineText => {
+  const advice = inlineText`Stable has the new version, and no rollout is open. Fix the cause and run again to apply the rest.`;
+  // The next rollback would complete this one, and not undo it.
+  if (target.wholeRelease && isRollbackPlan(target.wholeRelease)) return advice;
+  const release = target.wholeRelease?.helm?.release;
+  let rollback = describeCommand(cliName, 'rollback', target);
+  if (release !== undefined && cliName === undefined)
+    rollback = inlineText`${rollback}, plus ${inlineCode(`helm: upgrade ${release}`)}`;
+  else if (release !== undefined) rollback = describeCommand(cliName, `rollback --helm 'upgrade ${release}'`, target);
+  return inlineText`${advice} To undo the release, run ${rollback}.`;
+};
+
 /**
  * Renders the advice for a halted rollout: its state, the user's options and the commands. The read-only commands come
  * first.
@@ -111,11 +124,8 @@ const CHANGED_STABLE_ADVICE = inlineText`The canary is gone, and no rollout is o
 export const renderHaltedRolloutAdvice = (rollout: Rollout, cliName: CliName): readonly string[] => {
   if (rollout.phase !== 'halted') return [];
   if (wasStableChangedAfterPromotion(rollout)) return [`**What to do.** ${toMarkdown(CHANGED_STABLE_ADVICE)}`];
-  if (hasHaltedAfterCleanup(rollout)) {
-    const rollback = describeCommand(cliName, 'rollback', rollout.plan.target);
-    const advice = inlineText`Stable has the new version, and no rollout is open. Fix the cause and run again to apply the rest. To undo the release, run ${rollback}.`;
-    return [`**What to do.** ${toMarkdown(advice)}`];
-  }
+  if (hasHaltedAfterCleanup(rollout))
+    return [`**What to do.** ${toMarkdown(adviseOnIncompleteRelease(rollout.plan.target, cliName))}`];
   if (rollout.reason?.code === 'lock-lost') {
     return [
       `**What to do.** ${toMarkdown(inlineText`Nothing. This run has stopped, and the run that holds the lock continues the rollout. The ${inlineCode('status')} command shows its progress.`)}`,

@@ -107,6 +107,9 @@ const wasPartlyApplied = async (
     : preview;
 };
 
+const haveSameObjects = (a: InstalledRevision, b: InstalledRevision): boolean =>
+  toCanonicalJson(a.objects) === toCanonicalJson(b.objects);
+
 /** Counts from the last revision that was live. A rollback that failed never was, and is simply tried again. */
 const chooseRevisions = async (
   planning: PlanningContext,
@@ -116,28 +119,35 @@ const chooseRevisions = async (
   const { wholeRelease, stable } = planning;
   const live = history.findLast(({ wasLive }) => wasLive);
   if (live === undefined) return ok(null);
+  const liveRevision = await wholeRelease.readRevision(helm, live.number);
+  if (!liveRevision.ok) return liveRevision;
+  const record = readReleaseRecord(stable);
   const laterRevisions = history.filter(({ number }) => number > live.number);
   const failedUpgrade = laterRevisions.findLast(({ isRollback }) => !isRollback);
   if (failedUpgrade !== undefined && !laterRevisions[0]?.isRollback) {
     const failedRevision = await wholeRelease.readRevision(helm, failedUpgrade.number);
     if (!failedRevision.ok) return failedRevision;
-    const liveRevision = await wholeRelease.readRevision(helm, live.number);
-    if (!liveRevision.ok) return liveRevision;
     const isApplied = await wasPartlyApplied(planning, failedRevision.value, liveRevision.value);
     if (!isApplied.ok) return isApplied;
-    if (isApplied.value || failedUpgrade !== history.at(-1))
+    const isIncomplete = record !== null && record.isComplete !== true;
+    const isFailedRerun = isIncomplete && haveSameObjects(failedRevision.value, liveRevision.value);
+    if (!isFailedRerun && (isApplied.value || failedUpgrade !== history.at(-1)))
       return ok({ currentRevision: failedUpgrade.number, targetRevision: live.number });
   }
-  const openTarget = readReleaseRecord(stable)?.openRollback?.revision;
+  const openTarget = record?.openRollback?.revision;
   if (openTarget !== undefined && haveSameOrigin(history, openTarget, live.number))
     return ok({ currentRevision: live.number, targetRevision: live.number });
-  // Each attempt of a halted release makes a revision, and the rollback undoes them all.
   const recorded = parseReleaseRecord(stable)?.revisions;
-  const lastBeforeRelease = recorded?.own === live.number ? recorded.earlier : live.number;
-  const earlier = findEarlierLiveRevision(
-    history.filter(({ number }) => number <= lastBeforeRelease),
-    live,
-  );
+  let earlier = findEarlierLiveRevision(history, live);
+  // Each attempt of a halted release makes a revision, and the rollback undoes them all.
+  while (earlier !== undefined && recorded?.own === live.number && earlier.number > recorded.earlier) {
+    const { number } = earlier;
+    const attempt = await wholeRelease.readRevision(helm, number);
+    if (!attempt.ok) return attempt;
+    if (!haveSameObjects(attempt.value, liveRevision.value)) break;
+    const olderRevisions = history.filter((revision) => revision.number < number);
+    earlier = findEarlierLiveRevision(olderRevisions, live);
+  }
   return ok(earlier === undefined ? null : { currentRevision: live.number, targetRevision: earlier.number });
 };
 

@@ -7,14 +7,24 @@ import { object, setUp, toRef } from './fixtures.ts';
 const config = (name: string, revision: number) => object(`ConfigMap/${name}`, { data: { revision: `${revision}` } });
 const LIVE = { wasLive: true };
 const FAILED = { wasLive: false };
+/** A revision with the objects of revision 2. */
+const RERUN = { wasLive: true, content: 2 };
 const FAILED_ROLLBACK = { wasLive: false, isRollback: true };
 
 // The third column has the revisions at which the chart's two ConfigMaps are in the cluster. The last one has those of
 // stable's release record.
-test.each<[string, object[], [number, number], number[] | string[], object?]>([
+test.each<[string, { wasLive: boolean; content?: number }[], [number, number], number[] | string[], object?]>([
   ['goes back one revision', [LIVE, LIVE, LIVE], [3, 3], [3, 2]],
-  ['undoes both attempts of a release', [LIVE, LIVE, LIVE, LIVE], [4, 4], [4, 2], { own: 4, earlier: 2 }],
-  ["undoes only the team's later upgrade", [LIVE, LIVE, LIVE, LIVE], [4, 4], [4, 3], { own: 3, earlier: 1 }],
+  ['undoes both attempts of a release', [LIVE, LIVE, RERUN], [2, 2], [3, 1], { own: 3, earlier: 1 }],
+  ['undoes a release whose re-run failed', [LIVE, LIVE, { ...RERUN, ...FAILED }], [2, 2], [2, 1]],
+  [
+    "returns to the team's upgrade between two attempts",
+    [LIVE, LIVE, LIVE, RERUN],
+    [2, 2],
+    [4, 3],
+    { own: 4, earlier: 1 },
+  ],
+  ['undoes only the last of two equal releases', [LIVE, LIVE, RERUN], [2, 2], [3, 2], { own: 3, earlier: 2 }],
   ['skips a revision that was never live', [LIVE, FAILED, LIVE], [3, 3], [3, 1]],
   ['takes back an upgrade that failed halfway', [LIVE, LIVE, FAILED], [2, 3], [3, 2]],
   ['takes back the last of two failed upgrades', [LIVE, FAILED, FAILED], [3, 3], [3, 1]],
@@ -31,7 +41,11 @@ test.each<[string, object[], [number, number], number[] | string[], object?]>([
   const hooks = { configHooks: [], persistentHooks: [], allPersistentHooks: [] };
   const readRevision = async (_helm: unknown, number: number) => ({
     ok: true,
-    value: { ...hooks, number, objects: [config('a', number), config('b', number)] },
+    value: {
+      ...hooks,
+      number,
+      objects: ['a', 'b'].map((name) => config(name, revisions[number - 1]?.content ?? number)),
+    },
   });
   const record = { via: 'helm', digest: 'd', changes: [], migrations: [], revisions: recorded };
   const stable = object('Deployment/web');
