@@ -63,7 +63,6 @@ export const buildSetImageOperations = (
   { podSpecField, index, name, image }: ContainerEntry,
   newImage: string,
 ): readonly PatchOperation[] => {
-  if (image === newImage) return [];
   const path = `/spec/template/spec/${podSpecField}/${index}`;
   return [
     JsonPatch.test(`${path}/name`, name),
