@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
 import { assessSymptom } from '../../../../src/core/analysis/recheck/doubt.ts';
+import { checkSharedDegradation, MAX_DEGRADED_HOLD_MS } from '../../../../src/core/analysis/recheck/overload.ts';
 import { toStreamCountName } from '../../../../src/core/analysis/recheck/symptom.ts';
 import { buildRolloutAtFirstWeight, getFirstMetricState } from '../rollout/metric-polls.ts';
+import { COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 
 test('a finding at full load is not excused while no recent scrape has a request', () => {
   const started = buildRolloutAtFirstWeight();
@@ -13,4 +15,15 @@ test('a finding at full load is not excused while no recent scrape has a request
   const errors = { signal: 'errors', countKind: toStreamCountName(0), route: null } as const;
 
   expect(assessSymptom(rollout, getFirstMetricState(rollout), errors)).toEqual({ kind: 'unmeasured' });
+});
+
+test.each([
+  [MAX_DEGRADED_HOLD_MS - 1, 'held'],
+  [MAX_DEGRADED_HOLD_MS, 'failed'],
+])('without a recheck, a metric whose versions were both degraded for %i ms is %s', (at, kind) => {
+  const started = buildRolloutAtFirstWeight();
+  const committed = { ...started, promotion: { ...started.promotion, committedAt: 0 } };
+  const metric = { ...getFirstMetricState(started), degraded: { index: 0, ratio: 0.2, since: 0, at } };
+
+  expect(checkSharedDegradation(committed, COUNTED_ERROR_METRIC, metric)?.kind).toBe(kind);
 });

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { parsePromql } from '../../../../src/base/promql/expression.ts';
 import { analyseThresholdMetric, checkThresholds } from '../../../../src/core/analysis/thresholds/threshold.ts';
+import { computeReferenceScale } from '../../../../src/core/analysis/thresholds/totals.ts';
+import { buildLatencyStepMetric, buildStepRecord, buildTestRollout } from '../../../fakes/rollout.ts';
 import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 
 describe('a measurement checked against thresholds', () => {
@@ -52,4 +55,17 @@ describe('the verdict after a measurement', () => {
       ).toBe(kind);
     },
   );
+});
+
+// Stable's value was 95 at a weight of 5%. At 80%, the canary has four times stable's requests and as many pods.
+test.each([
+  ['sum(rate(cpu_total[1m]))', 20, 4],
+  ['sum(rate(cpu_total[1m]))', 95, 1],
+  ['avg(rate(cpu_total[1m]))', 20, 4],
+  ['avg(memory_bytes)', 20, 1],
+])('if `%s` is %i on stable at a weight of 80%%, an equal canary has up to %i times that', (query, stable, scale) => {
+  const first = buildStepRecord(500, '10:02:10', { metrics: [buildLatencyStepMetric(5, 95)] });
+  const rollout = buildTestRollout({ record: { steps: [first, buildStepRecord(8_000, '10:03:12')] } });
+
+  expect(computeReferenceScale(rollout, 'p99', parsePromql(query), stable)).toEqual([1, scale]);
 });

@@ -305,6 +305,12 @@ describe('reopenSavedRollout', () => {
     });
   });
 
+  test('goes on undoing a promotion if the run died while it was undone', () => {
+    const undoing = updateRollout(findLastStateOfStage('stable-ready'), { promotion: { isUndoing: true } });
+
+    expect(reopenSavedRollout(undoing, null, SIMULATION_START).stage.name).toBe('revert-stable');
+  });
+
   test('leaves a finished rollout unchanged when it is reopened', () => {
     const { rollout } = runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS);
 

@@ -11,6 +11,8 @@ import { runSimulatedRollout } from '../walk.ts';
 import { NO_SIMULATED_FAULTS } from '../world.ts';
 import { applyObservedEvent, findFirstSimulatedState, hasOpenPoll } from './observing.ts';
 
+const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
+
 const isPollEffect = ({ kind }: Effect): boolean => kind === 'observe';
 
 const getObservedStable = ({ observation }: Rollout): VersionStatus => {
@@ -41,10 +43,7 @@ test('retries restoring the route if the API server rejects it, but halts if the
 
 describe('deletion of stable during a rollout', () => {
   test('halts and keeps the canary’s traffic if stable is deleted', () => {
-    const after = applyObservedEvent(
-      findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout)),
-      { stable: null },
-    );
+    const after = applyObservedEvent(baking, { stable: null });
 
     expect([after.phase, after.reason?.code, after.effects.pending]).toEqual(['halted', 'stable-changed', []]);
     expect(after.traffic.desired.canary).toBeGreaterThan(0);
@@ -60,8 +59,30 @@ describe('deletion of stable during a rollout', () => {
   });
 });
 
+describe('a poll that shows that the rollout cannot continue', () => {
+  const refused = { kind: 'refused', code: 'weight-not-confirmed', reason: 'not accepted' } as const;
+
+  test.each<[string, (canary: VersionStatus) => Partial<Observation>, string]>([
+    ['the canary runs the old version', (canary) => ({ canary: { ...canary, isControl: true } }), 'canary-not-ready'],
+    ['the router rejects the route', () => ({ verification: refused }), 'weight-not-confirmed'],
+  ])('rolls back if %s', (_, change, code) => {
+    if (baking.observation?.canary == null) throw new Error('no canary');
+    const after = applyObservedEvent(baking, change(baking.observation.canary));
+
+    expect([after.phase, after.reason?.code]).toEqual(['rolling-back', code]);
+  });
+
+  test('sends all traffic back to the canary if the updated stable loses its ready pods', () => {
+    const returning = findFirstSimulatedState(
+      (rollout) => rollout.stage.name === 'return-some' && rollout.stage.verifiedAt !== null && hasOpenPoll(rollout),
+    );
+    const after = applyObservedEvent(returning, { stable: { ...getObservedStable(returning), ready: 0 } });
+
+    expect([after.reason?.code, after.traffic.desired.canary]).toEqual(['promote-failed', 10_000]);
+  });
+});
+
 describe('a scale-down of stable during a step', () => {
-  const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
   const observeStableScaledTo = (replicas: number): Rollout =>
     applyObservedEvent(baking, { stable: { ...getObservedStable(baking), replicas, ready: replicas } });
 
@@ -87,7 +108,6 @@ describe('a scale-down of stable during a step', () => {
 
 describe('a router that cannot resolve a backend Service', () => {
   const verification = { kind: 'pending', waitingFor: 'a backend', areWeightsApplied: true } as const;
-  const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
   const canary = baking.observation?.canary ?? null;
   const listOpenPollDepths = ({ effects }: Rollout) =>
     effects.pending.flatMap((effect) => (effect.kind === 'observe' ? [effect.pollDepth] : []));
@@ -249,7 +269,6 @@ describe('an API server outage of several minutes', () => {
 
 describe('an unreachable canary that has traffic', () => {
   test('rolls back if the router cannot resolve the canary’s Service', () => {
-    const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
     const verification = { kind: 'pending', waitingFor: 'its backends', areWeightsApplied: true } as const;
     const after = applyObservedEvent(baking, { verification });
 

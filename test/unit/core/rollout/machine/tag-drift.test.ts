@@ -46,6 +46,15 @@ describe('findDriftedStableImage', () => {
   ])('reports tag drift if stable runs a different image and %s', (_, stable, canary) => {
     expect(findDriftedStableImage(buildObservation(stable, canary))).toBe('two');
   });
+
+  test.each([
+    ['the analysed image', ['one', 'two'], null],
+    ['another image', ['two', 'three'], 'two'],
+  ])('follows a node that lists stable’s digest as an alias of %s', (_, aliases, drifted) => {
+    const stable = { ...buildVersionStatus({ two: null }), imageIdAliases: [aliases] };
+
+    expect(findDriftedStableImage(buildTestObservation({ stable }), { imageIds: ['one'] })).toBe(drifted);
+  });
 });
 
 describe('the forms in which nodes report an image ID', () => {

@@ -126,6 +126,12 @@ describe('creating the canary', () => {
     });
   });
 
+  test('refuses a canary Service that points to stable while the canary has no ready pod', () => {
+    const pointingToStable = { ...CANARY_SERVICE, spec: SERVICE['spec'] };
+
+    expect(planStage([...STABLE_OBJECTS, CANARY, pointingToStable], { kind: 'canary', replicas: 2 }).ok).toBe(false);
+  });
+
   test('creates and deletes no canary Service for a replica split', () => {
     const shared = { ...TARGET, canaryService: null };
 
@@ -179,6 +185,15 @@ describe('updating stable', () => {
 
     expect(() => applyPlannedPatch(changedContainers, planned)).toThrow();
     expect(() => applyPlannedPatch(takenOver, planned)).toThrow();
+  });
+
+  test.each([
+    ['is gone', []],
+    ['is being deleted', [withMetadata(STABLE, { deletionTimestamp: '2026-01-01T00:00:00Z' })]],
+  ])('blocks the promotion if stable %s', (_, objects) => {
+    expect(deploymentWorkload.cannotUpdate?.(buildCacheForTarget(TARGET, objects), TARGET, workloadGuard)).toEqual(
+      stringWithWordsInOrder('Deployment shop/checkout'),
+    );
   });
 
   test('names a released container that stable no longer has', () => {

@@ -179,6 +179,16 @@ describe('stages of a Knative release', () => {
     });
   });
 
+  test('does not overwrite a template that someone else deployed during the rollout', () => {
+    const template = { ...OLD_KNATIVE_TEMPLATE, metadata: { annotations: { by: 'somebody' } } };
+    const service = buildKnativeService([buildPinnedTarget(STABLE_REVISION, 100)], {
+      template,
+      metadata: FENCED_METADATA,
+    });
+
+    expect(knativeWorkload.planStage(buildKnativeCache(service), knativeTarget, canary, guard).ok).toBe(false);
+  });
+
   test('redeploys the old template on withdrawal, unless someone else deployed another', () => {
     const foreignTemplate = { ...OLD_KNATIVE_TEMPLATE, metadata: { annotations: { by: 'somebody' } } };
     const withdrawAndGetSpec = (template: object) =>
