@@ -48,6 +48,17 @@ describe('isRolloutOfSameRelease', () => {
     expect(isRolloutOfSameRelease(buildTestSpec({ images }), buildOpenRollout('acme/checkout:1'))).toBe(false);
   });
 
+  test.each<[string, object, object[]]>([
+    ['another workload kind', { workloadAdapter: 'knative' }, []],
+    ['one more Deployment', { groupDeployments: [target.deployment, 'api'] }, []],
+    ['one image fewer', {}, [{ container: 'proxy', image: 'proxy:2' }]],
+  ])('does not match an open rollout to a release of %s', (_, fields, otherImages) => {
+    const spec = { ...buildTestSpec({ images: target.images }), ...fields };
+    const plan = { target: { ...target, images: [...target.images, ...otherImages] } };
+
+    expect(isRolloutOfSameRelease(spec, { plan } as never)).toBe(false);
+  });
+
   test('does not match an open rollout of another kind of release (image, manifest or rollback)', () => {
     const images = buildTestSpec({ images: target.images });
     const manifest = buildTestSpec({ images: [], manifest: buildTestManifest() });

@@ -13,6 +13,7 @@ import {
 
 const steps = [{ setWeight: 20 }, { pause: { duration: 30 } }, { analysis: {} }, { setWeight: 50 }, { pause: {} }];
 const pauseConditions = [{ reason: 'CanaryPauseStep' }];
+const PREVIEW_STATUS = { blueGreen: { activeSelector: 'old' }, pauseConditions: [{ reason: 'BlueGreenPause' }] };
 
 const buildReplicaSet = (tag: string, readyReplicas: number) =>
   buildRolloutOwnedObject(
@@ -85,6 +86,16 @@ describe('Argo Rollouts', () => {
         { strategy: { canary: { steps, trafficRouting: { maxTrafficWeight: 1000 } } } },
       ),
       { weight: 200 },
+    ],
+    [
+      'a blue-green preview has no traffic, and waits for approval without auto-promotion',
+      buildArgoSnapshot(PREVIEW_STATUS, { strategy: { blueGreen: { autoPromotionEnabled: false } } }),
+      { phase: 'stepping', stepIndex: 0, weight: 0, wait: 'approval' },
+    ],
+    [
+      'a blue-green abort is not finished while the active Service selects the new pods',
+      buildArgoSnapshot({ abort: true, blueGreen: { activeSelector: 'new' } }, { strategy: { blueGreen: {} } }),
+      { phase: 'returning', weight: 10_000 },
     ],
     [
       'does not quote the metrics provider’s response',

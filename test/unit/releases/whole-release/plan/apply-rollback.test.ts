@@ -10,9 +10,11 @@ const LIVE = [
   object('Secret/keys'),
 ];
 const [INCOMPLETE, UNKNOWN] = ['rollback-incomplete', 'rollback-secret-unknown'];
+const DELETED_RECORD = { rollbackRecords: [{ name: 'gone', digest: 'd' }] };
 
 test.each<[string, { id?: string; when?: string; record?: object; spec?: object }, string[]]>([
   ['undoes a restart', {}, []],
+  ['halts if the record was deleted', { record: DELETED_RECORD }, [INCOMPLETE]],
   ['rejects a deleted Secret that a pod reads', { id: 'Secret/gone' }, [UNKNOWN, INCOMPLETE]],
   ['rejects an overwritten Secret', { id: 'Secret/keys', record: { rollbackRecords: [] } }, [UNKNOWN, INCOMPLETE]],
   ['goes on with an existing Secret after version 1.0.0', { id: 'Secret/keys' }, [INCOMPLETE]],

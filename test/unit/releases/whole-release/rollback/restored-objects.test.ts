@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withEnvValuesHashed } from '../../../../../src/base/kube/env-digests.ts';
 import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
 import { listNewHooks, restoreRevisionHooks } from '../../../../../src/releases/whole-release/rollback/helm-hooks.ts';
 import { correctRevisionObjects } from '../../../../../src/releases/whole-release/rollback/helm-revision.ts';
@@ -13,6 +14,9 @@ const write = (before: KubeObject | null, after: KubeObject | null) => ({ ref: t
 const NAMESAKES = [config('x', 'Secret'), config('x', 'ConfigMap web other')];
 const NAMESAKE_WRITES = NAMESAKES.map((object) => write(object, { ...object, data: V2['data'] }));
 const service = (spec: object) => build('Service', { spec });
+const template = (value: string) => ({ spec: { containers: [{ name: 'app', env: [{ name: 'MODE', value }] }] } });
+const pods = (content: object) => build('Deployment', { spec: { template: content } });
+const [OLD, NEW, HASHED] = [pods(template('1')), pods(template('2')), pods(withEnvValuesHashed(template('2')))];
 
 test.each([
   ['undoes two writes, the last one first', [write(V1, V2), write(V2, V3)], V3, V1],
@@ -22,6 +26,7 @@ test.each([
   ['does not run a Job again', [write(build('Job'), null)], null, null],
   ['does not create an empty claim', [write(build('PersistentVolumeClaim'), null)], null, null],
   ['leaves what a person recreated', [write(V1, null)], V3, V3],
+  ['does not mistake a hashed `env` value for a later edit', [write(OLD, HASHED)], NEW, OLD],
   ['gives up a cluster IP', [write(service({ clusterIP: '10.0.0.1' }), null)], null, service({})],
   ['keeps a Service headless', [write(service({ clusterIP: 'None' }), null)], null, service({ clusterIP: 'None' })],
 ])('a rollback %s', (_, entries, live, expected) => {
@@ -46,6 +51,8 @@ const createContext = (...objects: KubeObject[]) => {
 };
 const STORAGE = build('Secret sh.helm.release.v1.shop.v1');
 const claim = (storage: string) => build('PersistentVolumeClaim', { spec: { resources: { requests: { storage } } } });
+const database = (instances: number) => build('Database', { spec: { instances } }, { uid: 'db' });
+const DATABASE_CLAIM = build('PersistentVolumeClaim db', {}, { ownerReferences: [{ kind: 'Database', uid: 'db' }] });
 
 test.each([
   ['applies the revision if there is no record', V1, V2, V2, [], V1],
@@ -53,10 +60,14 @@ test.each([
   ['keeps a later hand edit', V1, V2, EDITED, [write(V1, V2)], EDITED],
   ['keeps an object that the release left alone', V1, V1, EDITED, NAMESAKE_WRITES, EDITED],
   ['does not mistake a generated value for an edit', V1, V3, V3, [write(V1, V2)], V1],
+  ['restores the hand edit of a pruned object', V1, STORAGE, config('x', 'ConfigMap b'), [write(EDITED, null)], EDITED],
+  ['keeps the spec of a resource that owns a claim', database(1), database(3), database(3), [], database(3)],
   ['does not shrink a claim', claim('1Gi'), claim('2Gi'), claim('3Gi'), [], claim('3Gi')],
 ])('a Helm rollback %s', async (_, target, installed, live, rollbackEntries, expected) => {
   const revisions = { targetObjects: [target], installedObjects: [...NAMESAKES, installed], rollbackEntries };
-  expect(await correctRevisionObjects({ ...createContext(STORAGE, live), ...revisions } as never)).toEqual({
+  expect(
+    await correctRevisionObjects({ ...createContext(STORAGE, DATABASE_CLAIM, live), ...revisions } as never),
+  ).toEqual({
     ok: true,
     value: [expected],
   });

@@ -17,6 +17,7 @@ import {
   buildDeleteUnusedRecordsTask,
   listSaveReplacedObjectsTasks,
 } from '../../../../../src/releases/whole-release/rollback/save.ts';
+import { loadUndoneRelease } from '../../../../../src/releases/whole-release/rollback/undone-release.ts';
 import { createFakeCluster } from '../../../../fakes/cluster.ts';
 import { build, buildDeployment, toRef } from '../objects/fixtures.ts';
 import { setUp, unwrap } from '../plan/fixtures.ts';
@@ -101,6 +102,18 @@ test.each(['ConfigMap', 'Secret'])('a record whose %s was edited counts as missi
   for (const { request } of cluster.writes)
     if (request.ref.kind === kind) cluster.put(request.ref, build(`${kind} ${request.ref.name}`, { data }));
   expect(await read(record)).toMatchObject({ kind: 'missing' });
+});
+
+test.each([
+  ['stops if its record was deleted since planning', {}, { problem: { reason: { code: 'release-incomplete' } } }],
+  ['goes on if it was planned without its record', { haltMessage: 'incomplete' }, { value: { rollbackEntries: [] } }],
+])('a rollback %s', async (_, fields, expected) => {
+  const rollbackRecords = [{ name: 'gone', digest: 'd' }];
+  const record = JSON.stringify({ via: 'apply', digest: 'd', changes: [], migrations: [], rollbackRecords });
+  const stable = build('Deployment', {}, { annotations: { [RELEASE_RECORD_ANNOTATION]: record } });
+  const wholeRelease = { cluster: createFakeCluster({ objects: [stable] }), undoneReleases: new Map() };
+  const context = { wholeRelease, stable: toRef(stable), plan: { undoneDigest: 'd', ...fields } };
+  expect(await loadUndoneRelease(context as never)).toMatchObject(expected);
 });
 
 test('the clean-up deletes only records, and only those that no Deployment uses', async () => {

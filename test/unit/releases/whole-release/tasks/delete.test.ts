@@ -4,6 +4,7 @@ import { type KubeObject, LAST_APPLIED_ANNOTATION } from '../../../../../src/bas
 import type { ObjectRef } from '../../../../../src/base/kube/refs.ts';
 import { asRecord } from '../../../../../src/base/util/shape.ts';
 import { ok } from '../../../../../src/base/util/units.ts';
+import { listSaveReplacedObjectsTasks } from '../../../../../src/releases/whole-release/rollback/save.ts';
 import { buildDeleteTemporaryConfigTask } from '../../../../../src/releases/whole-release/tasks/config-copies.ts';
 import { deleteObjectIfSafe } from '../../../../../src/releases/whole-release/tasks/delete.ts';
 import { listDeleteFailedUpgradeObjectTasks } from '../../../../../src/releases/whole-release/tasks/failed-upgrades.ts';
@@ -166,4 +167,22 @@ test.each([
   const { task, cluster, listVerbs } = setUpRejection();
   cluster.interfere((_, { kind }) => (kind === 'Ingress' ? error : undefined));
   expect([await runTask(task), listVerbs()]).toEqual([outcome, verbs]);
+});
+
+test.each([
+  ['restores a hook that it changed', 'app:1', OURS, 'done', 'old'],
+  ['recreates a hook that it deleted', 'app:1', null, 'done', 'old'],
+  ['leaves a hook that another rollout has written since', 'app:1', THEIRS, 'done', 'new'],
+  ['leaves a hook that stable may need', 'app:2', OURS, 'noted', 'new'],
+])('a rejected release %s', async (_, image, annotations, outcome, key) => {
+  const ref = toRef('ConfigMap/a');
+  const buildHook = (value: string, metadata = {}) => build('ConfigMap/a', metadata, { data: { key: value } });
+  const objects = [buildDeployment('web', [image, 'proxy:1']), buildHook('old')];
+  const { context, cluster } = setUp(objects, { migrations: [{ ref, when: 'before' } as never] });
+  const writes = [{ ref, predictResult: async () => ok(buildHook('new')) }];
+  await runTask(listSaveReplacedObjectsTasks(context, 'prepare', writes)[0]);
+  if (annotations === null) cluster.remove(ref);
+  else cluster.put(ref, buildHook('new', { annotations }));
+  const [task] = listUndoEarlyWritesTasks({ ...context, memberPlans: [planMember('web')] });
+  expect([await runTask(task), cluster.get(ref)?.['data']]).toEqual([outcome, { key }]);
 });

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import type { PlannedMigration } from '../../../../../src/base/model/whole-release.ts';
+import { ok } from '../../../../../src/base/util/units.ts';
 import { MIGRATION_ANNOTATION } from '../../../../../src/releases/whole-release/objects/apply.ts';
 import { readMigrationRunState } from '../../../../../src/releases/whole-release/tasks/job-state.ts';
 import {
+  buildAwaitEarlierHooksTask,
   buildMigrationCleanupTask,
   listMigrationTasks,
 } from '../../../../../src/releases/whole-release/tasks/migrations.ts';
@@ -69,6 +71,7 @@ test.each([
 test.each([
   ['passed', 'this rollout', {}, 0, 'done'],
   ['passed', 'another release', {}, 0, 'migration-failed'],
+  ['passed', 'this rollout', { ref: toRef('Job/deleted') }, 0, 'migration-failed'],
   ['failed', 'this rollout', {}, 0, 'migration-failed'],
   ['running', 'this rollout', {}, 900_000, 'waiting'],
   ['running', 'this rollout', { timeoutMs: 200_000 }, 199_999, 'waiting'],
@@ -105,6 +108,27 @@ test.each([
   const { context, get } = setUp([], { via, configCopies }, FILES);
   await runTask(listMigrationTasks(context, { ...MIGRATION, when })[0]);
   expect(get('Job/migrate')?.['spec']).toEqual(buildSpec(...names));
+});
+
+test.each([
+  ['running', 999, 'waiting'],
+  ['running', 1_000, 'migration-failed'],
+  ['failed', 0, 'done'],
+] as const)('before Helm replaces a %s hook, waiting for %i of 1,000 ms gives %s', async (state, ms, outcome) => {
+  const hooks = [build('Job/other'), MANIFEST].map((object) => ({ object }));
+  const session = { loadSource: async () => ok({ digest: 'new', chart: { hooks } }) };
+  const { context } = setUp([buildJob(state, 'another release')], {}, session);
+  expect(await runTask(buildAwaitEarlierHooksTask(context, 1_000), ms)).toBe(outcome);
+});
+
+test.each([
+  ['PersistentVolumeClaim/a', {}, 'done'],
+  ['ConfigMap/a', { annotations: MARKS['an earlier attempt'] }, 'done'],
+  ['Job/a', { annotations: MARKS['this rollout'], deletionTimestamp: formatAgo(0) }, 'waiting'],
+])('starting the existing hook %s with %j gives %s and writes nothing', async (id, metadata, outcome) => {
+  const { context, listVerbs } = setUp([build(id, metadata)], {}, provideFiles([], [MANIFEST, build(id)]));
+  const [start] = listMigrationTasks(context, { ...MIGRATION, ref: toRef(id) });
+  expect([await runTask(start), listVerbs()]).toEqual([outcome, []]);
 });
 
 const STUCK = { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] };

@@ -2,19 +2,25 @@ import { expect, test } from 'vitest';
 import { LAST_APPLIED_ANNOTATION } from '../../../../../src/base/kube/objects.ts';
 import { ok } from '../../../../../src/base/util/units.ts';
 import { HELM_REVISION_ANNOTATION } from '../../../../../src/releases/whole-release/objects/record.ts';
+import { listSaveReplacedObjectsTasks } from '../../../../../src/releases/whole-release/rollback/save.ts';
 import {
   buildRevertChartConfigTask,
   listPromoteChartConfigTasks,
 } from '../../../../../src/releases/whole-release/tasks/chart-config.ts';
 import { buildPromoteConfigCopyTask } from '../../../../../src/releases/whole-release/tasks/config-copies.ts';
 import { buildCreateBeforeCanaryTask } from '../../../../../src/releases/whole-release/tasks/early-objects.ts';
-import { buildHelmRevertTask, listHelmUpgradeTasks } from '../../../../../src/releases/whole-release/tasks/helm.ts';
+import {
+  buildAdoptTemplateTask,
+  buildHelmRevertTask,
+  listHelmUpgradeTasks,
+} from '../../../../../src/releases/whole-release/tasks/helm.ts';
 import { runWithTemporaryKeepPolicy } from '../../../../../src/releases/whole-release/tasks/keep.ts';
 import {
   buildRevertScaleUpTask,
   buildScaleUpTask,
   listScaleUpsOfStable,
 } from '../../../../../src/releases/whole-release/tasks/scale-up.ts';
+import { listVerifyTrafficTasks } from '../../../../../src/releases/whole-release/tasks/verify-traffic.ts';
 import {
   build,
   buildDeployment,
@@ -131,6 +137,14 @@ test.each([
   expect(await task?.run(0)).toMatchObject(expected);
 });
 
+test.each([
+  [['app:2', 'proxy:2'], 'done'],
+  [['app:2', 'proxy:1'], 'stable-not-updated'],
+])('if Helm succeeds and stable runs %j, the promotion is %s', async (images, outcome) => {
+  const { context } = setUp([buildDeployment('web', images)], HELM_PLAN);
+  expect(await runTask(buildAdoptTemplateTask({ ...context, rolloutPlan: planMember('web') }))).toBe(outcome);
+});
+
 const FAILED = { number: 3, status: 'failed' };
 const RESTORED = { number: 3, status: 'deployed', restoredRevision: 2, wasLive: true };
 test.each([
@@ -153,4 +167,16 @@ test.each([
   const { context } = setUp(objects, HELM_PLAN, { getHelmClient: () => ok(client), readRevision });
   await runTask(buildHelmRevertTask(context, HELM_PLAN.helm));
   expect(rollbacks).toEqual(expected);
+});
+
+test('a release that deleted the Service of its traffic path recreates it, and fails', async () => {
+  const ref = toRef('Service/web');
+  const spec = { selector: { app: 'worker' }, ports: [{ port: 80 }] };
+  const service = build('Service/web', {}, { spec: { ...spec, clusterIP: '10.0.0.1' } });
+  const plan = { trafficCheck: { entries: [ref], ignoredPaths: [] } };
+  const { context, cluster } = setUp([buildDeployment('web', ['app:1']), service], plan);
+  await runTask(listSaveReplacedObjectsTasks(context, 'finish', [{ ref, predictResult: 'deleted' }])[0]);
+  cluster.remove(ref);
+  expect(await runTask(listVerifyTrafficTasks(context)[0])).toBe('release-incomplete');
+  expect(cluster.get(ref)?.['spec']).toEqual(spec);
 });

@@ -40,3 +40,7 @@ test.each([
   const worker = build('Deployment/worker', {}, { spec: SPEC, status: { observedGeneration: 1, ...status } });
   expect(await poll(setUp([worker]).context, 0)).toBe(outcome);
 });
+
+test('a workload that was deleted fails at once', async () => {
+  expect(await poll(setUp([]).context, 0)).toBe('canary-not-ready');
+});
