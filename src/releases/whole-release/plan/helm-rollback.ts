@@ -124,13 +124,14 @@ const chooseRevisions = async (
   const record = readReleaseRecord(stable);
   const laterRevisions = history.filter(({ number }) => number > live.number);
   const failedUpgrade = laterRevisions.findLast(({ isRollback }) => !isRollback);
+  let isFailedRerun = false;
   if (failedUpgrade !== undefined && !laterRevisions[0]?.isRollback) {
     const failedRevision = await wholeRelease.readRevision(helm, failedUpgrade.number);
     if (!failedRevision.ok) return failedRevision;
     const isApplied = await wasPartlyApplied(planning, failedRevision.value, liveRevision.value);
     if (!isApplied.ok) return isApplied;
     const isIncomplete = record !== null && record.isComplete !== true;
-    const isFailedRerun = isIncomplete && haveSameObjects(failedRevision.value, liveRevision.value);
+    isFailedRerun = isIncomplete && haveSameObjects(failedRevision.value, liveRevision.value);
     if (!isFailedRerun && (isApplied.value || failedUpgrade !== history.at(-1)))
       return ok({ currentRevision: failedUpgrade.number, targetRevision: live.number });
   }
@@ -138,9 +139,11 @@ const chooseRevisions = async (
   if (openTarget !== undefined && haveSameOrigin(history, openTarget, live.number))
     return ok({ currentRevision: live.number, targetRevision: live.number });
   const recorded = parseReleaseRecord(stable)?.revisions;
+  const mayBeAttempt = ({ number }: HelmRevision): boolean =>
+    isFailedRerun || (recorded?.own === live.number && number > recorded.earlier);
   let earlier = findEarlierLiveRevision(history, live);
   // Each attempt of a halted release makes a revision, and the rollback undoes them all.
-  while (earlier !== undefined && recorded?.own === live.number && earlier.number > recorded.earlier) {
+  while (earlier !== undefined && mayBeAttempt(earlier)) {
     const { number } = earlier;
     const attempt = await wholeRelease.readRevision(helm, number);
     if (!attempt.ok) return attempt;

@@ -16,6 +16,7 @@ const FAILED_ROLLBACK = { wasLive: false, isRollback: true };
 test.each<[string, { wasLive: boolean; content?: number }[], [number, number], number[] | string[], object?]>([
   ['goes back one revision', [LIVE, LIVE, LIVE], [3, 3], [3, 2]],
   ['undoes both attempts of a release', [LIVE, LIVE, RERUN], [2, 2], [3, 1], { own: 3, earlier: 1 }],
+  ['undoes two attempts and a failed one', [LIVE, LIVE, RERUN, { ...RERUN, ...FAILED }], [2, 2], [3, 1]],
   ['undoes a release whose re-run failed', [LIVE, LIVE, { ...RERUN, ...FAILED }], [2, 2], [2, 1]],
   [
     "returns to the team's upgrade between two attempts",
