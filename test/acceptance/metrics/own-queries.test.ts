@@ -1,7 +1,6 @@
 // What the verdict matrix does not ask of a team's own queries: hangs, impact, close calls, and queries that miss the canary.
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { sampleEverySecond } from '../../case-sampling.ts';
 import { runWithRealisticApp } from '../../sandbox/app/release.ts';
 import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import type { ResultOutput } from '../harness/shop.ts';
@@ -27,9 +26,6 @@ const answering = (code: number, share: number): App => ({
 const slowerBy = (extraMs: number, forSeconds = Infinity): App => ({
   change: ({ ms }, { isNew, seconds }) => (isNew && seconds < forSeconds ? { ms: ms + extraMs, harmed: true } : null),
 });
-
-/** For a promotion that does not depend on the number of steps. */
-const ONE_STEP: App = { inputs: { weights: '50' } };
 
 const WITH_LOAD: App = {
   inputs: { load: '- { path: /missing, status: 404 }' },
@@ -57,12 +53,11 @@ describe('a recognised query', () => {
   });
 
   test('promotes a good version without a warning, in at most 1.2 times as long as a preset', async () => {
-    const inputs = { weights: sampleEverySecond([5, 10, 20, 50, 80]).join() };
-    const own = await release([errorRate(), quantile()], { inputs, routerExporter: 'traefik' });
+    const own = await release([errorRate(), quantile()], { routerExporter: 'traefik' });
 
     expect(own.steps[0]?.metrics.map(({ name }) => name)).toEqual(['errors', 'latency']);
     expect(own).toMatchObject({ status: 'promoted', warnings: [] });
-    expect(own.seconds).toBeLessThanOrEqual(1.2 * (await release([{ preset: 'auto' }], { inputs })).seconds);
+    expect(own.seconds).toBeLessThanOrEqual(1.2 * (await release([{ preset: 'auto' }])).seconds);
   });
 
   test("reports the clients' counts, and its value in the query's unit", async () => {
@@ -79,10 +74,10 @@ describe('a recognised query', () => {
     ['a slow start that leaves the first median within the threshold', quantile(0.5), slowerBy(800, 15)],
     ['a spike that `failure-limit` tolerates', { ...quantile(), 'failure-limit': 2 }, slowerBy(800, 10)],
     ['404s, which the query does not count', errorRate(), answering(404, 0.2)],
-    ['one request in ten seconds', errorRate(), { rps: 0.1, inputs: {} }],
+    ['one request in ten seconds', errorRate(), { rps: 0.1 }],
     ['all traffic at once', errorRate(), { inputs: { weights: '100' } }],
   ])('promotes a version with %s', async (_, metric, app) => {
-    const { status, reason } = await release([metric], { ...ONE_STEP, ...app });
+    const { status, reason } = await release([metric], app);
 
     expect(status, reason).toBe('promoted');
   });
@@ -170,7 +165,7 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
       PODS,
     ],
   ])('compares the versions and prints the correction for %s', async (_, metric, app, fault, correction) => {
-    const good = await release([{ ...metric, name: 'my gate' }], { ...ONE_STEP, ...app });
+    const good = await release([{ ...metric, name: 'my gate' }], app);
 
     expect(good.status, good.reason).toBe('promoted');
     expect(good.summary).toContain(correction);
@@ -212,7 +207,6 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
 
   test('names `max: 500` on a latency that is not recognised', async () => {
     const { headline } = await release([{ name: 'my gate', query: `max(${quantile().query})`, max: 500 }], {
-      ...ONE_STEP,
       routerExporter: 'traefik',
     });
 
@@ -221,7 +215,7 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
 
   test('names a query that is not recognised and reads only stable, and gives the canary no value', async () => {
     const query = `sum(rate(http_requests_total{${FLAGGER_PODS}, code=~"5.."}[1m]))`;
-    const { status, headline, steps, findings } = await release([{ name: 'my gate', query, max: 1 }], ONE_STEP);
+    const { status, headline, steps, findings } = await release([{ name: 'my gate', query, max: 1 }]);
 
     expect(status).toBe('promoted');
     expect(steps[0]?.metrics).toMatchObject([{ canary: null, stable: 0 }]);
@@ -234,7 +228,7 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
     ['the canary by its name', 'pod=~"checkout-canary-.*"'],
   ])('applies the threshold of a query on %s, without a warning in the headline', async (_, selector) => {
     const metric = { ...errorRate(selector), name: 'my gate', max: '10%' };
-    const within = await release([metric], { ...ONE_STEP, ...answering(500, 0.02) });
+    const within = await release([metric], answering(500, 0.02));
 
     expect(within.status, within.reason).toBe('promoted');
     expect(within.headline).not.toContain('my gate');
@@ -253,7 +247,6 @@ test('rolls back 4% of hangs, although another query has `unanswered: false`', a
 
 test('promotes a version that counts most requests of the queried route under another one', async () => {
   const { status, warnings } = await release([errorRate(`${PODS}, handler="/cart"`)], {
-    inputs: { weights: '50, 80' },
     change: ({ route }, { isNew, random }) =>
       isNew && route === '/cart' && random() < 0.7 ? { route: '/products' } : null,
   });
@@ -263,7 +256,7 @@ test('promotes a version that counts most requests of the queried route under an
 
 test('names a query that is not recognised if `failure-limit` has tolerated its breaches', async () => {
   const metric = { name: 'my gate', query: `max(${quantile().query})`, max: '500ms', 'failure-limit': 20 };
-  const { status, headline } = await release([metric], { ...ONE_STEP, ...slowerBy(800, 60) });
+  const { status, headline } = await release([metric], slowerBy(800, 60));
 
   expect([status, headline]).toEqual(['promoted', expect.stringContaining('my gate')]);
 });
