@@ -83,8 +83,10 @@ const runUncachedReleases = async (
   }));
 };
 
-const formatMean = (numbers: readonly number[]): string =>
-  String(Math.round(numbers.reduce((sum, value) => sum + value, 0) / numbers.length));
+const formatMedian = (numbers: readonly number[]): string => {
+  const sorted = numbers.toSorted((a, b) => a - b);
+  return String(Math.round(((sorted[(sorted.length - 1) >> 1] ?? 0) + (sorted[sorted.length >> 1] ?? 0)) / 2));
+};
 
 /** Formats outcomes as in `8 rolled-back at 5-20%, 2 promoted`. */
 const formatStatusCounts = (outcomes: readonly BenchReleaseOutcome[]): string =>
@@ -105,8 +107,8 @@ const buildScenarioCells = (
   const reported = outcomes.filter(({ summary }) => summaryPattern?.test(summary));
   return [
     `${formatStatusCounts(outcomes)}${summaryPattern === undefined ? '' : `; ${reported.length} say why`}`,
-    formatMean(outcomes.map(({ harmed }) => harmed)),
-    formatMean(outcomes.map((outcome) => outcome.seconds)),
+    formatMedian(outcomes.map(({ harmed }) => harmed)),
+    formatMedian(outcomes.map((outcome) => outcome.seconds)),
   ];
 };
 

@@ -54,6 +54,12 @@ export const warmUpByRequests =
   ({ ms }, { isFresh, served }) =>
     isFresh ? { ms: ms * (1 + 2 * Math.exp(-served / requests)) } : null;
 
+export const fillLocalCache: Change = ({ ms }, { isFresh, served, random }) =>
+  isFresh && random() < Math.exp(-served / 300) ? { ms: ms + 200 } : null;
+export const failFirstRequests: Change = (_, { isFresh, served }) => (isFresh && served < 3 ? { code: 503 } : null);
+export const failWithFlappingDependency: Change = (_, { age, random }) =>
+  age % 170 < 15 && random() < 0.3 ? { code: 503, ms: 1000 } : null;
+
 /** Applies the second change to the result of the first. */
 export const chainChanges =
   (first: Change, second: Change): Change =>

@@ -5,7 +5,10 @@ import {
   buildGoodRelease,
   type Change,
   chainChanges,
+  failFirstRequests,
   failWith500,
+  failWithFlappingDependency,
+  fillLocalCache,
   injectFault,
   matchEveryRequest,
   matchShareOfRequests,
@@ -31,14 +34,9 @@ const STICKY_USERS = {
   inputs: { sticky: 'true', allow: 'sticky-untested-controller' },
 } as const;
 
-const fillLocalCache: Change = ({ ms }, { isFresh, served, random }) =>
-  isFresh && random() < Math.exp(-served / 300) ? { ms: ms + 200 } : null;
-const failFirstRequests: Change = (_, { isFresh, served }) => (isFresh && served < 3 ? { code: 503 } : null);
 const failOnSickStablePod: Change = (_, { pod, random }) => (pod === 1 && random() < 0.1 ? { code: 500 } : null);
 const slowDownSickStablePod: Change = ({ ms }, { pod }) => (pod === 1 ? { ms: ms * 8 } : null);
 const failFastOnSickStablePod: Change = (_, { pod }) => (pod === 1 ? { code: 500, ms: 1 } : null);
-const failWithFlappingDependency: Change = (_, { age, random }) =>
-  age % 170 < 15 && random() < 0.3 ? { code: 503, ms: 1000 } : null;
 /** Stable's three pods fill the other nodes, so the scheduler puts the canary's first pod on this one. */
 const slowDownFourthNode: Change = ({ ms }, { node }) => (node === 'node-4' ? { ms: ms * 2 } : null);
 const hangHalf = injectFault(matchShareOfRequests(0.5), respondWithStatus(STATUS_HANGS));

@@ -179,7 +179,7 @@ export const runWithUserTraffic = async <Value>(
   const tickAllApps = (at: number): void => {
     for (const runningApp of apps) runningApp.tick(at);
   };
-  for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) tickAllApps(at);
+  for (let at = Date.now() - (scenario.historyMs ?? HISTORY_MS); at <= Date.now(); at += TICK_MS) tickAllApps(at);
   const timer = setInterval(() => tickAllApps(Date.now()), TICK_MS);
   await sleep(Math.floor(createRandomStream(seed)() * 30_000));
   return runAndStopSandbox(sandbox, () => body(sandbox, app).finally(() => clearInterval(timer)));

@@ -118,6 +118,8 @@ export interface Scenario {
   readonly listOwnSeries?: (pod: PodActivity) => readonly ExposedSample[];
   /** The scrape interval of a whole release. By default, the seed decides it. */
   readonly scrapeSeconds?: number;
+  /** How long the app has had users before the release. By default, that is longer than the action reads back. */
+  readonly historyMs?: number;
   /** Gives the route a cookie of its own, which has pinned every session to stable before the rollout. */
   readonly hasRouteCookie?: boolean;
   /** Makes the `traefik` exporter delete a version's series at weight 0, as Envoy Gateway does. */
@@ -150,8 +152,8 @@ export interface Scenario {
   readonly oomSeconds?: number;
   /** True if the new version logs errors. */
   readonly logsErrors?: boolean;
-  /** Set for a service's second release: how the new version of its first, promoted release behaved. */
-  readonly earlierRelease?: Pick<Scenario, 'change'>;
+  /** Set for a service's second release: what was different during its first, promoted release. */
+  readonly earlierRelease?: Pick<Scenario, 'change' | 'bypass' | 'rps'>;
   readonly inputs?: Readonly<Record<string, string>>;
   /** RBAC permissions beyond those of the quick start. */
   readonly extraRbacRules?: readonly RbacRule[];

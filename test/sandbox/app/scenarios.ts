@@ -1,4 +1,6 @@
 // Good and bad releases of the realistic application. The expected outcomes are model-labelled.
+import { BUSY_SCENARIOS } from './busy-scenarios.ts';
+import { EXCUSE_SCENARIOS } from './excuse-scenarios.ts';
 import {
   buildBadRelease,
   buildGoodRelease,
@@ -14,6 +16,7 @@ import {
   simulateColdStart,
   slowDownBy,
 } from './faults.ts';
+import { GUARD_SCENARIOS } from './guard-scenarios.ts';
 import { LIKE_WITH_LIKE_SCENARIOS } from './like-with-like-scenarios.ts';
 import { MORE_SCENARIOS } from './more-scenarios.ts';
 import {
@@ -169,6 +172,9 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('equal-0.5rps', { rps: 0.5 }),
   ...MORE_SCENARIOS,
   ...LIKE_WITH_LIKE_SCENARIOS,
+  ...BUSY_SCENARIOS,
+  ...EXCUSE_SCENARIOS,
+  ...GUARD_SCENARIOS,
 ];
 
 const SCENARIOS_AT_20_RPS: readonly Scenario[] = [
