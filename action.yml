@@ -67,6 +67,9 @@ inputs:
   steps:
     description: Steps with their own interval or manual approval, instead of `weights` and `interval`.
     required: false
+  trickle:
+    description: Whether the first step begins with about one request a second, until the canary is seen to answer.
+    required: false
   route:
     description: The objects that split traffic, as `KIND/NAME`, or `replicas` or `selector` without a router.
     required: false
@@ -77,7 +80,7 @@ inputs:
     description: The rollout strategy.
     required: false
   keep-stable:
-    description: How long a blue-green rollout keeps the old version ready for instant rollback.
+    description: How long the new version is analysed with all traffic, while the old one stays ready for instant rollback.
     required: false
   match:
     description: A header or cookie that selects users for the canary before the weighted steps.

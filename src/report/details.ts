@@ -6,16 +6,24 @@ import { listPreviewObjectRefs } from '../base/kube/preview-objects.ts';
 import { formatObjectRef } from '../base/kube/refs.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
-import { findQueryGate, isComparedWithStable, isRouterWatch, type MetricSpec } from '../base/model/metric-spec.ts';
+import type { EvidenceSpec } from '../base/model/metric-spec.ts';
+import {
+  findQueryGate,
+  isComparedWithStable,
+  isPromqlMetric,
+  isRouterWatch,
+  type MetricSpec,
+} from '../base/model/metric-spec.ts';
 import type { PodNote } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { QueryGate } from '../base/model/query-gate.ts';
 import { formatQueryValue } from '../base/model/query-value.ts';
 import type { Rollout } from '../base/model/rollout.ts';
+import { getReachedStepWeight } from '../base/model/trickle.ts';
 import { getWorkNoun, isWorker } from '../base/model/worker.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import { formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
-import { type EvidenceSpec, getMetricCalibration } from '../core/analysis/verdicts.ts';
+import { getMetricCalibration } from '../core/analysis/verdicts.ts';
 import { formatJournalEntryLines } from './console.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
@@ -23,7 +31,7 @@ import { ROUTER_WATCH_TEXT } from './gates.ts';
 import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { formatClockTime, formatUtcTimeToMinute } from './numbers.ts';
 import { describeDirectScraping } from './pod-diagnostics.ts';
-import { isPromqlMetric, renderQueryCodeBlocks } from './queries.ts';
+import { renderQueryCodeBlocks } from './queries.ts';
 import { renderSnippet } from './rejected.ts';
 import { listRouteDisplayNames, VERIFICATION_LEVEL_TEXTS } from './subject.ts';
 
@@ -124,7 +132,7 @@ const describeRouterSetup = (rollout: Rollout): InlineText => {
 
 const renderStepTimesTable = (rollout: Rollout): string => {
   const rows = rollout.record.steps.map((step) => [
-    formatWeight(step.weight),
+    formatWeight(getReachedStepWeight(step)),
     step.observedShare === null ? '' : formatWeight(step.observedShare),
     formatClockTime(step.startedAt),
     step.verifiedAt === null ? '' : formatClockTime(step.verifiedAt),
@@ -209,7 +217,7 @@ const renderMetricResultsByStep = (rollout: Rollout, spec: MetricSpec): string |
   const lines = rollout.record.steps.flatMap((step) => {
     const stepMetric = step.metrics.find(({ name }) => name === spec.name);
     if (stepMetric === undefined) return [];
-    return [`- ${formatWeight(step.weight)}: ${toMarkdown(inlineMessage(stepMetric.explanation))}`];
+    return [`- ${formatWeight(getReachedStepWeight(step))}: ${toMarkdown(inlineMessage(stepMetric.explanation))}`];
   });
   return lines.length === 0 ? null : lines.join('\n');
 };

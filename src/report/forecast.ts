@@ -154,32 +154,20 @@ const describeBacktestResult = (
   const heldText = heldCount === 0 ? '' : `, and ${heldCount} more held temporarily`;
   const summary = inlineText`Backtest: ${resultText}${heldText} (${method}).${failedMetricsNote}${smallSampleNote}`;
   if (!isTooMany) return [summary];
-  return [inlineText`⚠️ ${summary}`, describeHowToReduceFalsePositives(backtest.remedies, metricsWithHistory)];
+  return [inlineText`⚠️ ${summary}`, describeHowToReduceFalsePositives(backtest.remedies)];
 };
 
-const describeHowToReduceFalsePositives = (
-  remedies: readonly BacktestRemedy[],
-  metricsWithHistory: readonly MetricWithHistory[],
-): InlineText => {
+const describeHowToReduceFalsePositives = (remedies: readonly BacktestRemedy[]): InlineText => {
   if (remedies.length === 0)
     return inlineText`No tested setting brings that below 1 in 30, because failure rates differ too much between pods. Set ${inlineCode('dry-run: true')} on the metric until they even out.`;
-  const remedyTexts = remedies.map(
-    (remedy) =>
-      inlineText`${formatSettingToReduceFalsePositives(remedy, metricsWithHistory)} (${remedy.rolledBack} rolled back)`,
-  );
+  const remedyTexts = remedies.map((remedy) => inlineText`${formatRemedy(remedy)} (${remedy.rolledBack} rolled back)`);
   return inlineText`Settings that would have helped: ${joinInline(remedyTexts, '; ')}.`;
 };
 
-const formatSettingToReduceFalsePositives = (
-  remedy: BacktestRemedy,
-  metricsWithHistory: readonly MetricWithHistory[],
-): InlineText => {
-  if (remedy.kind === 'strict') return inlineText`${inlineCode('odds: strict')}`;
-  if (remedy.kind === 'floor')
-    return inlineText`${inlineCode(`floor: ${formatRoundedPercent(remedy.floor)}`)} for ${inlineCode(getMetricEntryName(remedy.metric))}`;
-  const currentPhi = metricsWithHistory.find(({ name }) => name === remedy.metric)?.dispersion ?? 1;
-  return inlineText`a burst size of ${formatTwoSignificantDigits(remedy.dispersion)} instead of ${formatTwoSignificantDigits(currentPhi)} for ${inlineCode(getMetricEntryName(remedy.metric))}`;
-};
+const formatRemedy = (remedy: BacktestRemedy): InlineText =>
+  remedy.kind === 'strict'
+    ? inlineText`${inlineCode('odds: strict')}`
+    : inlineText`${inlineCode(`floor: ${formatRoundedPercent(remedy.floor)}`)} for ${inlineCode(getMetricEntryName(remedy.metric))}`;
 
 // --- Forecast for each metric -----------------------------------------------------
 
@@ -327,8 +315,6 @@ const explainDetectionNotation = (columns: readonly MetricWithHistory[]): readon
 
 const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText => {
   switch (advice.kind) {
-    case 'first-weight':
-      return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatReductionInFailedRequests(advice.beforeChange, advice.afterChange)}.`;
     case 'interval': {
       const currentText = advice.beforeChange === null ? '' : ` Now only ${advice.beforeChange}x is detected.`;
       const totalMs = plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs * advice.factor, 0);

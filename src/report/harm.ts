@@ -9,6 +9,7 @@ import { countsOnlySomeRequests, isMetricInUse } from '../base/model/query-value
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
+import { getStepWeightVerifiedAt, isStepInTrickle } from '../base/model/trickle.ts';
 import { isWorker } from '../base/model/worker.ts';
 import { getHttpStatusClass, isAbandonedStatus, isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
 import { formatCount } from '../base/util/format.ts';
@@ -73,12 +74,17 @@ const estimateUnansweredRequests = (
   { reason, plan, record, promotion, analysis: { rechecks = [] } }: Rollout,
   { traffic }: MetricState,
 ): number | null => {
-  if (traffic === undefined || (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users')) return null;
+  if (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users') return null;
+  if (isStepInTrickle(record.steps[0])) {
+    const trickle = rechecks.findLast(({ control }) => control?.symptom === 'silence')?.control?.canary;
+    return trickle === undefined ? null : Math.round(trickle.requests * (1 - trickle.level));
+  }
   // Only the steps have an expected number of requests. Stable takes the jobs that a worker leaves.
-  if (promotion.hadAllTraffic === true || isWorker(plan)) return null;
+  if (traffic === undefined || promotion.hadAllTraffic === true || isWorker(plan)) return null;
   const missingByStep = traffic.countsByStep.map((stepTraffic) => {
     const { answered, due } = countExpectedRequests({ ...traffic, countsByStep: [stepTraffic] }, plan);
-    const { verifiedAt = null, endedAt = null } = record.steps[stepTraffic.step] ?? {};
+    const step = record.steps[stepTraffic.step];
+    const [verifiedAt, endedAt] = step === undefined ? [null, null] : [getStepWeightVerifiedAt(step), step.endedAt];
     // A step that ended in a recheck had no traffic from the start of that recheck.
     const withdrawnAt = rechecks.find(({ restoredAt }) => restoredAt === null)?.startedAt ?? Number.POSITIVE_INFINITY;
     const ms = verifiedAt === null || endedAt === null ? stepTraffic.ms : Math.min(endedAt, withdrawnAt) - verifiedAt;

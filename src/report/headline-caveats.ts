@@ -16,6 +16,7 @@ const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
   'silent-pods': 'some canary pods went silent',
   'stable-degrades': "stable's errors rose with the weight",
   'route-vanished': 'a route lost its traffic',
+  'did-not-return': 'it had a short problem at full load',
   slower: 'the new version may be slower',
   'weak-evidence': 'too little evidence to rule out errors',
   'late-errors': 'errors rose after stable was updated',

@@ -8,6 +8,7 @@ import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
+import { getReachedStepWeight } from '../base/model/trickle.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
 import { findCanaryStartError, findWhyNotAnalysed, formatAllTrafficPhrase } from '../core/rollout/status.ts';
@@ -258,7 +259,8 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
 /** Describes how far the rollout had come when it was rolled back, such as `at 20% after 3m`. */
 const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string): InlineText => {
   const hadAllTraffic = rollout.promotion.committedAt !== null || rollout.promotion.hadAllTraffic === true;
-  const weight = hadAllTraffic ? ALL_TRAFFIC : (getLatestStepRecord(rollout)?.weight ?? null);
+  const step = getLatestStepRecord(rollout);
+  const weight = hadAllTraffic ? ALL_TRAFFIC : step && getReachedStepWeight(step);
   if (rollout.traffic.firstTrafficAt === null) return inlineText`after ${durationText}, before it had traffic`;
   if (weight === null) return inlineText`after ${durationText}, before its first step`;
   const share = isCountingMatchStep(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;

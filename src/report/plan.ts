@@ -2,6 +2,7 @@ import { markdownTable } from 'markdown-table';
 import {
   type CountedSpec,
   isComparedWithStable,
+  isPromqlMetric,
   isRouterWatch,
   type LatencySpec,
   type MetricSpec,
@@ -41,7 +42,7 @@ import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { selectRiskiestPlan } from './plan-headline.ts';
 import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-diagnostics.ts';
 import { describePlannedPreview } from './preview.ts';
-import { getConfiguredQueries, isPromqlMetric } from './queries.ts';
+import { getConfiguredQueries } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
 import { formatMetricName, formatStepSuffix, listRouteDisplayNames } from './subject.ts';
 import { formatOldAndNewVersion, hasNewImage } from './versions.ts';
@@ -229,6 +230,7 @@ const summariseCanaryPlan = (details: PlanDetails): readonly InlineText[] => {
   const { plan, peakResources, minDurationMs } = details;
   return [
     summariseUniformSteps(plan),
+    describePlannedTrickle(plan),
     peakResources === null ? null : inlineText`Capacity: up to ${describePeakResources(peakResources)}`,
     summariseMetrics(plan),
     summariseForecast(details),
@@ -252,6 +254,11 @@ const summariseUniformSteps = (plan: Plan): InlineText | null => {
   if (intervalMs === 0 || steps.length > MAX_SUMMARISED_STEPS || !steps.every(isOrdinary)) return null;
   return inlineText`Steps: ${steps.map(formatPlannedWeight).join(' → ')}, for ${formatDuration(intervalMs)}${steps.length > 1 ? ' each' : ''}`;
 };
+
+const describePlannedTrickle = ({ trickle }: Plan): InlineText | null =>
+  trickle === undefined
+    ? null
+    : inlineText`Trickle: step 1 begins at ${formatWeight(trickle.weight)}, until a scrape shows that the canary answers`;
 
 const summariseMetrics = ({ metrics }: Plan): InlineText | null => {
   if (metrics.length === 0) return null;

@@ -1,7 +1,7 @@
 // Renders a metric's queries so that they can be pasted into Prometheus.
 
 import type { LatencySpec, MetricSpec } from '../base/model/metric-spec.ts';
-import { findQueryGate } from '../base/model/metric-spec.ts';
+import { findQueryGate, isPromqlMetric } from '../base/model/metric-spec.ts';
 import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
 import { bindPlaceholders } from '../base/model/placeholders.ts';
 import type { Target } from '../base/model/target.ts';
@@ -41,9 +41,6 @@ const buildPodNameRegex = (target: Target, version: VersionRole): string => {
     ? `${prefix}[a-z0-9]+-[a-z0-9]{5}`
     : `${prefix}[^aeiou]+`;
 };
-
-export const isPromqlMetric = ({ provider, metricEndpoint }: MetricSpec): boolean =>
-  provider === undefined && metricEndpoint === undefined;
 
 /** Returns a metric's queries as they are configured, keyed by their config key. */
 export const getConfiguredQueries = (metric: MetricSpec, version: VersionRole): Readonly<Record<string, string>> => {

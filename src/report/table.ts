@@ -1,5 +1,6 @@
 import type { PlannedStep } from '../base/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
+import { getReachedStepWeight, isStepInTrickle } from '../base/model/trickle.ts';
 import { isWorker } from '../base/model/worker.ts';
 import { formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
@@ -223,6 +224,8 @@ const getStepVerdictIcon = (record: StepRecord, wait: Wait['kind'] | null): stri
 
 const formatStepWeightCell = (plannedStep: PlannedStep | null, record: StepRecord | null): InlineText => {
   const weight = record?.weight ?? plannedStep?.weight ?? 0;
+  if (record !== null && isStepInTrickle(record))
+    return boldText(inlineText`${formatWeight(weight)} (trickle at ${formatWeight(getReachedStepWeight(record))})`);
   const requestedWeight = plannedStep?.configuredWeight ?? weight;
   const text =
     requestedWeight === weight

@@ -3,6 +3,7 @@
 import { listMembers } from '../base/model/group.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isStableOnOldVersion } from '../base/model/serving.ts';
+import { getReachedStepWeight } from '../base/model/trickle.ts';
 import { formatWeight } from '../base/util/format.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInline } from './inline.ts';
 import { formatOldAndNewVersion } from './versions.ts';
@@ -16,7 +17,7 @@ const describeTestedVersion = ({ plan: { target }, record }: Rollout): InlineTex
     ', ',
   );
   const template = target.template === null ? "stable's pod template and config" : 'the new pod template';
-  const weight = formatWeight(Math.max(0, ...record.steps.map((step) => step.weight)));
+  const weight = formatWeight(Math.max(0, ...record.steps.map(getReachedStepWeight)));
   return inlineText`The canary of ${target.deployment} ran ${images} with ${template}, at up to ${weight} of traffic.`;
 };
 

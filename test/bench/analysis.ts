@@ -18,6 +18,8 @@ const OPTIONS = {
   seed: { type: 'string', default: DEFAULT_SEED },
   /** Runs only the noise models whose name contains this text. `realistic` runs only the realistic application. */
   only: { type: 'string', default: '' },
+  /** The first seed of the realistic application. Each of its releases takes the next one. */
+  'first-seed': { type: 'string', default: '1' },
 } as const;
 
 /** The number of releases of the realistic application for each traffic pattern and exporter. */
@@ -44,7 +46,9 @@ const runNoiseSimulations = async (isShort: boolean, seed: string, only: string)
   process.stdout.write(`\nOf ${goals.length} goals: ${counts.join(', ')}.\n`);
 };
 
-const { short, seed, only } = parseArgs({ options: OPTIONS }).values;
+const { short, seed, only, 'first-seed': firstSeed } = parseArgs({ options: OPTIONS }).values;
 if (only !== 'realistic') await runNoiseSimulations(short, seed, only);
 if (only === '' || only === 'realistic')
-  process.stdout.write(`\n${await measureFalsePositives(REALISTIC_APP_RUNS[short ? 'short' : 'full'])}`);
+  process.stdout.write(
+    `\n${await measureFalsePositives(REALISTIC_APP_RUNS[short ? 'short' : 'full'], Number(firstSeed))}`,
+  );

@@ -83,6 +83,7 @@ describe.concurrent('the CLI without a terminal', () => {
         '--image',
         BAD_IMAGE,
         '--weights=50',
+        '--trickle=false',
         '--drain=1s',
         ...metrics,
         '-y',

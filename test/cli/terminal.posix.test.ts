@@ -52,7 +52,13 @@ describe.concurrent('the CLI in a pseudo-terminal', () => {
     'run and status --watch show live metrics of both versions, and Ctrl-C aborts the rollout',
     withLaptopAndCluster({ rps: 50 }, async (laptop, shop) => {
       const routeSpecBefore = cloneSpec(shop.object('HTTPRoute', 'checkout'));
-      const pty = laptop.terminal(['run', ...GOOD_RELEASE_ARGS, ...buildMetricsFlags(shop), '--yes']);
+      const pty = laptop.terminal([
+        'run',
+        ...GOOD_RELEASE_ARGS,
+        ...buildMetricsFlags(shop),
+        '--trickle=false',
+        '--yes',
+      ]);
       const watcher = laptop.terminal(['status', '--watch']);
       const metricsTable =
         /Error rate +0% \(0\/[1-9][\d,]*\) +0% \(0\/[1-9][\s\S]*Latency p99, all steps +\S.* ms +\S.* ms/;

@@ -59,9 +59,9 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'the analysis always passes',
-    file: 'src/core/rollout/machine/metrics.ts',
-    find: 'verdict: applyFurtherChecks(rollout, spec, metric, withErrors) }',
-    put: "verdict: { kind: 'pass', evidenceScore: byName.size, explanation: '' } }",
+    file: 'src/core/analysis/comparison/metric-verdict.ts',
+    find: 'verdict: computeVerdict(rollout, spec, metric, comparison) }',
+    put: "verdict: { kind: 'pass', evidenceScore: 1, explanation: '' } }",
   },
   {
     name: 'load starts with the first weight',

@@ -13,6 +13,7 @@ export const concernSchema = z.object({
     'weak-evidence',
     'late-errors',
     'stable-slow',
+    'did-not-return',
   ]),
   text: textSchema,
 });

@@ -136,22 +136,10 @@ export type Backtest =
 export type BacktestRemedy = { readonly rolledBack: number } & (
   | { readonly kind: 'strict' }
   | { readonly kind: 'floor'; readonly metric: string; readonly floor: number }
-  /** Suggests analysing the metric on the assumption that its failures come in bursts of `dispersion` requests. */
-  | { readonly kind: 'dispersion'; readonly metric: string; readonly dispersion: number }
 );
 
 /** A suggested change that lets the plan detect smaller regressions, or lowers the cost of a bad release. */
 export type ForecastAdvice =
-  /**
-   * Suggests a different first weight. `beforeChange` and `afterChange` give the time and requests needed to detect a
-   * canary that fails every request. `beforeChange` is for the current weight, and `afterChange` for the suggested one.
-   */
-  | {
-      readonly kind: 'first-weight';
-      readonly weight: BasisPoints;
-      readonly beforeChange: TotalFailureCost;
-      readonly afterChange: TotalFailureCost;
-    }
   /**
    * Suggests multiplying every step's interval by `factor`. `beforeChange` is the smallest regression that is currently
    * detected with 90% power, or null if there is none. `afterChange` is the same figure after the change.

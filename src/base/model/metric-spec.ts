@@ -196,3 +196,9 @@ export interface StableCheck {
   readonly message: string;
   readonly advice: string | null;
 }
+
+/** A metric whose requests are counted, and whose versions can be compared by the sequential test. */
+export type EvidenceSpec = CountedSpec | LatencySpec;
+
+export const isPromqlMetric = ({ provider, metricEndpoint }: MetricSpec): boolean =>
+  provider === undefined && metricEndpoint === undefined;

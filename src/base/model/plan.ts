@@ -143,6 +143,8 @@ const historySchema = z.object({
   /** The time span that stable's samples from before the rollout cover. */
   durationMs: durationSchema,
   requestsPerSecond: countSchema,
+  /** The rate in the last scrape. */
+  latestRequestsPerSecond: countSchema.exactOptional(),
   failureRatio: ratioSchema,
 });
 
@@ -249,6 +251,8 @@ export const planSchema = z.object({
   /** The features and limits of the router. */
   capabilities: capabilitiesSchema,
   steps: z.array(plannedStepSchema).min(1).max(1000),
+  /** The weight at which the first step begins, and the metric that must show responses first. Unset without a trickle. */
+  trickle: z.object({ weight: basisPointsSchema, metric: textSchema }).exactOptional(),
   /** The metrics to analyse, with presets expanded. */
   metrics: z.array(metricSpecSchema).max(1000),
   /** Stable's images before the rollout, for the released containers only. */

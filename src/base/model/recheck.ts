@@ -1,7 +1,7 @@
 // A recheck sets the canary's weight to 0 for a moment. A fault of the new version then stops. A bot, a heavy tenant or
 // an outside incident continues.
 import { z } from 'zod';
-import type { Ms } from '../util/units.ts';
+import { ALL_TRAFFIC, type Ms } from '../util/units.ts';
 import { reasonSchema } from './reason.ts';
 import { basisPointsSchema, countSchema, type Infer, instantSchema, ratioSchema, textSchema } from './schema.ts';
 import { warmUpSchema } from './warm-up.ts';
@@ -39,14 +39,20 @@ const symptomLevelSchema = z.object({ level: countSchema, requests: countSchema 
 export type SymptomLevel = Infer<typeof symptomLevelSchema>;
 
 const controlSchema = z.object({
-  symptom: z.enum(['slowness', 'first-failures', 'missing-responses']),
+  symptom: z.enum(['slowness', 'first-failures', 'missing-responses', 'silence']),
   /** The canary's pods and weight when the control began. The old version gets the same. */
   pods: countSchema,
   weight: basisPointsSchema,
   canary: symptomLevelSchema,
+  /** The canary's extra latency by age group, as in `warmUp`. Only a control for slowness has it. */
+  canaryExtraLatency: warmUpSchema.shape.extraLatency.exactOptional(),
+  /** A route on which the canary was far slower than on the others, with the control's level there once it is known. */
+  slowRoute: z
+    .object({ route: textSchema, canary: symptomLevelSchema, measured: symptomLevelSchema.exactOptional() })
+    .exactOptional(),
   /** The requests that the canary had been serving, which the control should serve too. */
   requestsPerSecond: countSchema.exactOptional(),
-  /** The requests that the canary's oldest pod had served. */
+  /** Only version 1.1.0 reads and writes this field. */
   oldestPodRequests: countSchema.exactOptional(),
   /** The node of all the canary's pods, which their successors avoid. Unset if they were on several nodes. */
   node: textSchema.exactOptional(),
@@ -77,8 +83,8 @@ export const recheckSchema = z.object({
   rollbackReason: reasonSchema,
   startedAt: instantSchema,
   /**
-   * What the symptom did at weight 0, or null while the recheck is running. `recovered` means that it stopped after it
-   * had affected stable too, so an incident may have ended by chance.
+   * What the symptom did at weight 0, or null while the recheck is running. `recovered` means that it stopped, but had
+   * affected stable too or came at 100%, so an incident may have ended by chance.
    */
   outcome: z.enum(['stopped', 'recovered', 'continued', 'no-data']).nullable(),
   /** When the canary's weight was in effect again. Null until then. */
@@ -110,5 +116,14 @@ export const isControlDeployed = (analysis: Rechecks): boolean =>
 export const findLastControlEnd = ({ rechecks }: Rechecks): Ms | null =>
   rechecks?.findLast(({ control }) => control?.endedAt !== undefined)?.control?.endedAt ?? null;
 
-/** An overload returns within this time and two scrapes of getting its weight back. A later one is a new finding. */
+/** True if the running recheck has taken all traffic from the canary. */
+export const isRecheckAtFullLoad = ({
+  phase,
+  record,
+}: {
+  readonly phase: string;
+  readonly record: { readonly steps: readonly { readonly weight: number }[] };
+}): boolean => phase === 'promoting' || record.steps.at(-1)?.weight === ALL_TRAFFIC;
+
+/** A problem of the new version returns within this time and two scrapes of getting its weight back. A later one is a new finding. */
 export const MAX_OVERLOAD_RETURN_MS: Ms = 2 * 60_000;

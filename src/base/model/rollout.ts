@@ -194,8 +194,10 @@ const stepRecordSchema = z.object({
   weight: basisPointsSchema,
   intervalMs: durationSchema,
   startedAt: instantSchema,
-  /** When the step's weight was verified, or null until then. */
+  /** When the step's weight or its trickle was verified, or null until then. */
   verifiedAt: instantSchema.nullable(),
+  /** Set if the step begins with a trickle. `endedAt` is when the step's own weight was verified, or null until then. */
+  trickle: z.object({ weight: basisPointsSchema, endedAt: instantSchema.nullable() }).exactOptional(),
   endedAt: instantSchema.nullable(),
   /** How long the weight was held, excluding waits. */
   heldMs: elapsedSchema,

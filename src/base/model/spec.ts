@@ -324,6 +324,8 @@ export interface AnalysisSpec {
   readonly minRequests: number;
   /** True if the user set `min-requests`. It then applies to every step, however low the traffic is. */
   readonly isMinRequestsPerStep?: true;
+  /** True with `trickle: false`. */
+  readonly skipsTrickle?: true;
   readonly mode: 'decide' | 'dry-run';
   /**
    * Whether pod restarts and failing probes can fail the rollout (`decide`) or are only reported (`dry-run`). `mode:

@@ -13,6 +13,8 @@ export type StageSection =
 export interface StageStart {
   readonly plan: Plan;
   readonly plannedStep: PlannedStep | undefined;
+  /** The part of the step's interval that has passed, in a trickle or before an interruption. */
+  readonly heldMs: number;
   readonly desiredTraffic: Traffic;
   readonly verificationLevel: VerificationLevel | null;
   readonly hasHadTraffic: boolean;

@@ -198,6 +198,29 @@ const STAGES = {
     awaitsScrape: true,
     describe: () => 'The `match` step is over. Removing its rule from the route',
   },
+  'start-trickle': {
+    section: 'steps',
+    metricsMode: 'analysed',
+    needsReadyCanary: true,
+    setsStepWeight: true,
+    resetsStepCounts: true,
+    resumesAt: 'scale',
+    pollsQuicklyAtStart: true,
+    describe: describeTrafficShift,
+  },
+  trickle: {
+    section: 'steps',
+    metricsMode: 'analysed',
+    needsReadyCanary: true,
+    stopsIfPaused: 'always',
+    resumesAt: 'scale',
+    needsUnchangedRoute: true,
+    awaitsScrape: true,
+    pollsSlowly: true,
+    logsMetricsInHeartbeat: true,
+    describe: ({ desiredTraffic }) =>
+      `Canary weight is ${formatWeight(desiredTraffic.canary)}. Holding this trickle until a scrape shows that the canary answers`,
+  },
   shift: {
     section: 'steps',
     metricsMode: 'analysed',
@@ -221,11 +244,12 @@ const STAGES = {
     hasConstantWeight: true,
     pollsSlowly: true,
     logsMetricsInHeartbeat: true,
-    describe: ({ desiredTraffic, verificationLevel, plannedStep, skipsSteps }) => {
+    describe: ({ desiredTraffic, verificationLevel, plannedStep, heldMs, skipsSteps }) => {
       const verification = verificationLevel === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[verificationLevel];
       const weightText = `Canary weight is ${formatWeight(desiredTraffic.canary)} (${verification})`;
       if (skipsSteps) return `${weightText}. Analysing the canary once before skipping the remaining steps`;
-      return `${weightText}. Holding for ${formatDuration(plannedStep?.intervalMs ?? 0)}`;
+      const remainingMs = (plannedStep?.intervalMs ?? 0) - heldMs;
+      return remainingMs > 0 || heldMs === 0 ? `${weightText}. Holding for ${formatDuration(remainingMs)}` : weightText;
     },
   },
   recheck: {

@@ -1,7 +1,7 @@
 // A new pod is often slow or fails at first, because of empty caches, lazy connections and JIT compilation.
 import { z } from 'zod';
 import type { Ms } from '../util/units.ts';
-import type { ScrapeReading } from './readings.ts';
+import type { RouteCounts, ScrapeReading } from './readings.ts';
 import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
 /** A pod's age is counted in requests. Its first age group has this many, and each further group doubles its age. */
@@ -14,6 +14,11 @@ export const warmUpSchema = z.object({
    * was measured.
    */
   extraLatency: z.array(countSchema).max(MAX_AGE_GROUPS),
+  /**
+   * The extra latency of a request on a route, as a multiple of the mean over all routes. A route is missing if it had
+   * too few requests to tell.
+   */
+  routeFactors: z.record(textSchema, countSchema).exactOptional(),
   /** How many of its first requests a pod fails. */
   failures: countSchema,
 });
@@ -53,6 +58,8 @@ export interface AgedReading {
 
 export interface PodHistory {
   readonly periodsByPod: Readonly<Record<string, readonly PodPeriod[]>>;
+  /** The requests and latency of all pods, by route. */
+  readonly counts: RouteCounts;
   /** The scrapes whose latency cannot be compared yet, because the other version has had no request. */
   readonly unrated: readonly AgedReading[];
 }

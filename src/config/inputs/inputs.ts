@@ -250,6 +250,15 @@ const INPUT_TABLE = [
         details: 'Analysis continues while a step waits for approval.',
       }),
       defineInput({
+        name: 'trickle',
+        type: 'boolean',
+        allowed: BOOLEAN_CHOICES,
+        defaultValue: 'true',
+        example: 'false',
+        description:
+          'Whether the first step begins with about one request a second, until the canary is seen to answer.',
+      }),
+      defineInput({
         name: 'route',
         type: 'list',
         defaultDescription: 'the only route to the Service',
@@ -280,7 +289,9 @@ const INPUT_TABLE = [
         type: 'duration',
         defaultValue: '10m',
         example: '30m',
-        description: 'How long a blue-green rollout keeps the old version ready for instant rollback.',
+        description:
+          'How long the new version is analysed with all traffic, while the old one stays ready for instant rollback.',
+        details: 'The default applies only to blue-green.',
       }),
       defineInput({
         name: 'match',

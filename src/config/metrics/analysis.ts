@@ -4,6 +4,7 @@ import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import {
   type ConfigReader,
   getScalarInput,
+  readBooleanInput,
   readChoiceInput,
   readCountInput,
   readDurationInput,
@@ -20,6 +21,7 @@ export const readAnalysisSpec = (reader: ConfigReader): AnalysisSpec => ({
   ignoreFirstMs: readDurationInput(reader, 'ignore-first'),
   minRequests: readCountInput(reader, 'min-requests') ?? Number(getInputDefinition('min-requests').defaultValue),
   ...(getScalarInput(reader, 'min-requests') !== null && { isMinRequestsPerStep: true }),
+  ...(!readBooleanInput(reader, 'trickle') && { skipsTrickle: true }),
   mode: readChoiceInput(reader, 'mode'),
 });
 

@@ -17,6 +17,7 @@ const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readon
       'weights',
       'interval',
       'steps',
+      'trickle',
       'strategy',
       'keep-stable',
       'promote-at',

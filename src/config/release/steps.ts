@@ -78,9 +78,9 @@ export const resolveSelectorSwitchFallback = (
   steps: readonly StepSpec[] | null,
 ): Pick<Spec, 'fallsBackToSelector'> => {
   const needsRouter = INPUTS_NEEDING_ROUTER.some((name) => reader.getInput(name) !== null);
-  // If the user sets neither `weights` nor `steps`, only the blue-green strategy ends at weight 100. The last weight
-  // therefore identifies the strategy.
-  return route === null && !needsRouter && steps?.at(-1)?.weight === ALL_TRAFFIC ? { fallsBackToSelector: true } : {};
+  // If the user sets neither `weights` nor `steps`, a canary has several steps before weight 100, and blue-green one.
+  const isSwitch = steps?.at(-1)?.weight === ALL_TRAFFIC && steps.length <= 2;
+  return route === null && !needsRouter && isSwitch ? { fallsBackToSelector: true } : {};
 };
 
 /**
@@ -155,8 +155,14 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
   const keepMs = readDurationInput(reader, 'keep-stable');
   const weightsInput = reader.getInput('weights');
   if (weightsInput !== null && reader.hasTypeError(weightsInput.tree.place.path)) return null;
-  if (!isBlueGreen) rejectKeepStableWithoutBlueGreen(reader);
-  else if (splitBy === 'replicas')
+  const keepsStable = isBlueGreen || isKeepStableSetForCanary(reader);
+  if (splitBy === 'replicas' && keepsStable && !isBlueGreen) {
+    const message =
+      '`keep-stable` sends all traffic to the canary, but with `route: replicas` stable keeps receiving traffic. Remove `keep-stable`, or use a router';
+    reader.report(reader.getInput('keep-stable')?.tree.place ?? getStepsPosition(reader), message);
+    return null;
+  }
+  if (splitBy === 'replicas' && isBlueGreen)
     return reportStrategyConflict(
       reader,
       '`blue-green` sends all traffic to one version, but with `route: replicas` stable keeps receiving traffic. Use `route: selector`',
@@ -168,23 +174,15 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
   if (weights === null) return null;
 
   const steps = weights.map((weight) => ({ weight, intervalMs, needsApproval: false }));
-  if (!isBlueGreen) return steps;
+  if (!keepsStable) return steps;
   const partialSteps = steps.filter(({ weight }) => weight < ALL_TRAFFIC);
   return [...partialSteps, { weight: ALL_TRAFFIC, intervalMs: keepMs, needsApproval: false }];
 };
 
-/**
- * Rejects `keep-stable` for a strategy other than blue-green. It is tolerated in the config file if the workflow
- * overrides `strategy`, because other releases that share the file may need it.
- */
-const rejectKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
-  const keepStableInput = reader.getInput('keep-stable');
-  const isStrategyOverridden = keepStableInput?.source === 'file' && reader.getInput('strategy')?.source === 'input';
-  if (keepStableInput !== null && !isStrategyOverridden)
-    reader.report(
-      keepStableInput.tree.place,
-      '`keep-stable` requires `strategy: blue-green`. Set the strategy, or remove `keep-stable`',
-    );
+/** If the workflow overrides `strategy`, the config file's `keep-stable` is meant for other releases that share it. */
+const isKeepStableSetForCanary = (reader: ConfigReader): boolean => {
+  const source = reader.getInput('keep-stable')?.source;
+  return source !== undefined && !(source === 'file' && reader.getInput('strategy')?.source === 'input');
 };
 
 const reportStrategyConflict = (reader: ConfigReader, message: string): null => {

@@ -1,4 +1,5 @@
 // Learns from stable's history before a rollout: calibration, probes, traffic and the forecast for `plan`.
+export { sumRequestCounts } from './comparison/evidence.ts';
 export { listRequestSeries } from './counting/new-series.ts';
 export { checkMultiWorkerCounters, findNonCounterSelectorKey } from './counting/no-counter.ts';
 export { filterSeriesByPod } from './counting/pod-filter.ts';
@@ -6,7 +7,6 @@ export { buildPlanForecast } from './forecast/forecast.ts';
 export { calibrateMetric, computeMetricWeights } from './service/calibration.ts';
 export { inferHiddenProbes } from './service/hidden-probes.ts';
 export { listPodIntervals } from './service/history.ts';
-export { sumRequestCounts } from './service/overdispersion-estimate.ts';
 export { checkStableFailures } from './service/stable-failures.ts';
 export { checkTrafficIsSufficient, computeRequestRate } from './service/traffic-estimate.ts';
 export {

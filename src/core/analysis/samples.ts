@@ -1,8 +1,8 @@
 // Turns a metrics provider's samples into the state of each metric: requests, failures and the canary's share.
-export { withoutRecentScrapes, withReplacedPods } from './comparison/comparing.ts';
+export { withoutRecentScrapes, withoutTrickleFailures, withReplacedPods } from './comparison/comparing.ts';
 export { addRequestCounts, computeFailureRatio, sanitiseCounts } from './comparison/evidence.ts';
 export { trackUncountedServerErrors } from './comparison/uncounted-errors.ts';
-export { countObservedCanaryPods, recordContainers } from './counting/counting.ts';
+export { recordContainers } from './counting/counting.ts';
 export { excludeEarlierCanarySamples } from './counting/earlier-canary.ts';
 export { countUnscrapedCanaryPods, getNewestScrapeTime } from './counting/failed-scrapes.ts';
 export { withUncountedGap } from './counting/gap.ts';

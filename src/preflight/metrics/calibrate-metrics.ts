@@ -2,7 +2,7 @@
 
 import type { ReportFinding } from '../../base/findings/finding.ts';
 import { formatMetricLocation } from '../../base/model/metric-label.ts';
-import type { LatencySpec } from '../../base/model/metric-spec.ts';
+import type { EvidenceSpec, LatencySpec } from '../../base/model/metric-spec.ts';
 import type { BoundQuery, Sample } from '../../base/model/sample.ts';
 import type { MetricsProvider } from '../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../base/util/units.ts';
@@ -12,7 +12,6 @@ import {
   filterSeriesByPod,
   withoutProbesInHistory,
 } from '../../core/analysis/history.ts';
-import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import type { PlanInputs } from '../../core/rollout/plan.ts';
 import { readMetricHistory } from './history.ts';
 import { withStableBaselineFailureRatio } from './preset-signals.ts';

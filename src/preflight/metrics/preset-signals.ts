@@ -12,6 +12,7 @@ import {
   readRouteFromLabels,
 } from '../../base/model/http-routes.ts';
 import { getMetricEntryName } from '../../base/model/metric-label.ts';
+import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../base/model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../base/model/signals.ts';
 import { findGrpcStatusLabel, isStatusCodeOrClass, isStatusLabel } from '../../base/promql/statuses.ts';
@@ -25,7 +26,6 @@ import {
   selectProbesCountedByApp,
   sumRequestCounts,
 } from '../../core/analysis/history.ts';
-import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import { DEFAULT_SCRAPE_INTERVAL_MS } from '../../core/rollout/plan.ts';
 
 /**

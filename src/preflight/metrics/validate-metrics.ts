@@ -5,7 +5,7 @@ import type { ObjectCache } from '../../base/kube/objects.ts';
 import { listPodProbes, type PodProbe } from '../../base/kube/pod-probes.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
 import { formatMetricLocation } from '../../base/model/metric-label.ts';
-import type { MetricSpec } from '../../base/model/metric-spec.ts';
+import type { EvidenceSpec, MetricSpec } from '../../base/model/metric-spec.ts';
 import { MIN_REQUESTS_FOR_QUERY } from '../../base/model/query-gate.ts';
 import { type BoundQuery, parseSeriesLabels, type Sample } from '../../base/model/sample.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -24,7 +24,6 @@ import {
   findNonCounterSelectorKey,
   listRequestSeries,
 } from '../../core/analysis/history.ts';
-import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import type { PlanInputs } from '../../core/rollout/plan.ts';
 import { bindMetricQueries } from '../../core/rollout/rehearsal.ts';
 import { checkAndPlanQueries, DEFAULT_WINDOW_MS, findCounterMetric } from '../queries/check.ts';

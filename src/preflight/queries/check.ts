@@ -3,13 +3,13 @@
 import type { RuleId } from '../../base/findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../base/findings/finding.ts';
 import { formatMetricLocation } from '../../base/model/metric-label.ts';
+import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
 import { findQueryGate, type MetricSpec } from '../../base/model/metric-spec.ts';
 import { describeQueryFlaw } from '../../base/model/query-value.ts';
 import type { BoundQuery } from '../../base/model/sample.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import { planQueryMetric, type QueryContext, withCanaryNameAsPlaceholder } from './plan-queries.ts';
 import { confirmSuspectQueries } from './suspect-queries.ts';
 

@@ -1,10 +1,10 @@
 // Determines what the user's own selectors count, and chooses the metric whose counts must follow the weight.
 
 import { detectRouteLabels, isProbeRoute } from '../../base/model/http-routes.ts';
+import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
 import { isCheckingWork, type MetricSpec } from '../../base/model/metric-spec.ts';
 import type { Target } from '../../base/model/target.ts';
 import { hasVersionPlaceholder, listExpressionSelectors, parsePromql } from '../../base/promql/expression.ts';
-import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import { isJobCounterName } from '../metrics/job-counters.ts';
 import { findStatusLabel } from '../metrics/preset-signals.ts';
 import type { SeriesLabels } from './scope.ts';

@@ -1,5 +1,6 @@
 // Chooses the counters with which a release that has only queries detects hangs.
 
+import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
 import { type CountedSpec, findQueryGate, type MetricSpec, type PresetSpec } from '../../base/model/metric-spec.ts';
 import { selectsSomeRoutes } from '../../base/model/query-value.ts';
 import { isPresetCheckEnabled, SIGNALS } from '../../base/model/signals.ts';
@@ -9,7 +10,6 @@ import type { Preset } from '../../base/ports/preset.ts';
 import { listExpressionSelectors, parsePromql } from '../../base/promql/expression.ts';
 import { HTTP_ERROR_PATTERN } from '../../base/promql/statuses.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import type { PlanInputs } from '../../core/rollout/plan.ts';
 import { EMPTY_SIGNALS } from '../metrics/preset-metrics.ts';
 import { type MetricProbe, resolvePresets } from '../metrics/presets.ts';

@@ -1,5 +1,6 @@
 // Decides how each `query` metric is measured: from its counters like a preset, or by the metrics provider.
 
+import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
 import { hasRelativeThreshold, type MeasuredSpec, type MetricSpec } from '../../base/model/metric-spec.ts';
 import { canQuerySeparateVersions, findPlaceholders } from '../../base/model/placeholders.ts';
 import {
@@ -12,7 +13,6 @@ import { scaleStatistic } from '../../base/model/query-value.ts';
 import { QUERY_SIGNALS, SIGNALS } from '../../base/model/signals.ts';
 import { type RecognisedQuery, recogniseQuery } from '../../base/promql/recognise.ts';
 import { listQuerySelectors } from '../../base/promql/selectors.ts';
-import type { EvidenceSpec } from '../../core/analysis/verdicts.ts';
 import { EMPTY_SIGNALS } from '../metrics/preset-metrics.ts';
 import { countsIncomingRequests, countsJobs } from './counted-work.ts';
 import {

@@ -10,6 +10,7 @@ import type { FirstRelease, RunOutcome } from '../../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import { isTerminalPhase, type Rollout } from '../../base/model/rollout.ts';
+import { getStepWeightVerifiedAt } from '../../base/model/trickle.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { isAwaitingApproval } from '../../core/rollout/status.ts';
@@ -57,7 +58,8 @@ const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonl
   const { plan } = rollout;
   const name = formatSubjectName(plan.target.deployment, plan.run.cluster);
   const { oldVersion, newVersion } = formatOldAndNewVersion(plan);
-  const steps = rollout.record.steps.flatMap(({ weight, verifiedAt: at }, index): readonly ReleaseEvent[] => {
+  const steps = rollout.record.steps.flatMap((record, index): readonly ReleaseEvent[] => {
+    const [weight, at] = [record.weight, getStepWeightVerifiedAt(record)];
     const step = { number: index + 1, weight: weight / 100 };
     const share = inlineText`${formatWeight(weight)} of traffic on ${newVersion}${formatStepSuffix(plan.steps[index] ?? {})}`;
     const text = toPlainText(inlineText`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);

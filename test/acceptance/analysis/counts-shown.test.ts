@@ -22,7 +22,7 @@ test.for([3_500, 6_000])(
       shop.traffic.start({ rps: 300, target: 'httproute/checkout' });
       await waitMs(15_000);
       const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => void setTimeout(restoreRoute, afterMs));
-      const inputs = { weights: '50', interval: '25s', metrics: ERRORS_METRIC, until: '50' };
+      const inputs = { weights: '50', interval: '25s', trickle: 'false', metrics: ERRORS_METRIC, until: '50' };
       const [step] = (await shop.release(inputs, { ...LONG_TIMEOUT, onLine })).result.steps;
 
       expect(step?.verdict).toBe('failed');

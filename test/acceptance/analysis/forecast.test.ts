@@ -45,7 +45,7 @@ describe('`plan` with metrics history', () => {
     expect(comment).toContain('Forecast from the last 20m of stable');
     expect(comment).toMatch(/Backtest: \d of 18 A\/A runs would have been rolled back/);
     expect(comment).toMatch(/\| 1 \| 5% \| 1m \| 10x in \d+s/);
-    expect(comment).toMatch(/would be stopped after about 2\d requests in 5s/);
+    expect(comment).toMatch(/would be stopped after about \d requests in 10s/);
   });
 
   test('includes the backtest in the summary, the log and `result`', () => {

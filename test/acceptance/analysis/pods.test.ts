@@ -124,7 +124,7 @@ describe('pods that are OOM-killed', () => {
     'names the kill as the cause if failed requests started the rollback',
     inShop({ rps: 100 }, async (shop) => {
       const release = await shop.release(
-        { image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '5m' },
+        { image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '5m', trickle: 'false' },
         { onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => oomKillPods(shop)) },
       );
 

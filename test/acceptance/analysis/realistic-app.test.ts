@@ -88,7 +88,7 @@ describe('the harm in the report', () => {
     }));
 
   test('reports the harm of a hang as a lower bound, with an estimate of unanswered requests', async () => {
-    const outcome = await runAppScenario(getScenario('hangs-all'), 1);
+    const outcome = await runAppScenario(getScenario('hangs-all', { inputs: { trickle: 'false' } }), 1);
     const { harm } = parseResultWithLastWeight(outcome);
 
     expect(harm).toMatchObject({ canaryFailures: 0, isLowerBound: true });

@@ -11,6 +11,9 @@ import {
 
 const RECHECK_LINE = /Rechecking at weight 0/;
 
+/** A trickle would end this release before any recheck. */
+const RECHECKED_RELEASE = getScenario('404-for-all', { inputs: { trickle: 'false' } });
+
 const signalDuringRecheck = () => signalAfterLogLine(RECHECK_LINE, 5_000);
 
 test('with `route: replicas`, a version that answers 404 is rolled back after a recheck', async () => {
@@ -39,7 +42,7 @@ test.each([
 test('a finding while the canary scales up for the promotion repeats the weight that showed it', () => {
   const scenario = getScenario('equal', {
     startSeconds: 150,
-    inputs: { weights: '20' },
+    inputs: { weights: '20', trickle: 'false' },
     client: { rps: 8, from: 80, seconds: 3600, sticks: true, route: '/search', code: 404, ms: 5 },
   });
   return runWithRealisticApp(scenario, 1, async (app) => {
@@ -57,7 +60,7 @@ test('a finding while the canary scales up for the promotion repeats the weight 
 
 describe('an interrupted recheck', () => {
   test('is rolled back by a cancellation', () =>
-    runWithRealisticApp(getScenario('404-for-all'), 1, async (app) => {
+    runWithRealisticApp(RECHECKED_RELEASE, 1, async (app) => {
       const { signal, onLine } = signalDuringRecheck();
       const outcome = await app.release({ drain: '1s' }, { onLine, cancel: signal });
 
@@ -65,7 +68,7 @@ describe('an interrupted recheck', () => {
     }));
 
   test('stays at weight 0 with `on-cancel: keep`, and the report names the finding', () =>
-    runWithRealisticApp(getScenario('404-for-all'), 1, async (app) => {
+    runWithRealisticApp(RECHECKED_RELEASE, 1, async (app) => {
       const { signal, onLine } = signalDuringRecheck();
       const { run } = await app.release({ 'on-cancel': 'keep' }, { onLine, cancel: signal });
 
@@ -74,7 +77,7 @@ describe('an interrupted recheck', () => {
     }));
 
   test('leaves users on stable if the runner dies, and a re-run rolls back', () =>
-    runWithRealisticApp(getScenario('404-for-all'), 1, async (app) => {
+    runWithRealisticApp(RECHECKED_RELEASE, 1, async (app) => {
       const { signal, onLine } = signalDuringRecheck();
       const killed = await app.release({}, { onLine, die: signal });
       expect([killed.run.signal, getCanaryWeight(app)]).toEqual(['SIGKILL', 0]);

@@ -57,6 +57,8 @@ const releaseServices = async (sandbox: Sandbox) => {
   return { status: run.outputs['status'], weights, log: run.stdout, summary: run.summary };
 };
 
+const TRICKLE = expect.toSatisfy((weight) => weight < 25);
+
 test('only the cold Deployment has a slow start, and one that slows down while it waits is reported', () => {
   const slowDownLater: Change = ({ ms }, { nth, busySeconds }) =>
     nth > 0 && busySeconds > 70 ? { ms: 10 * ms } : null;
@@ -76,7 +78,7 @@ test('only the cold Deployment has a slow start, and one that slows down while i
       const { status, weights, log, summary } = await releaseServices(sandbox);
 
       expect(status, log).toBe('promoted');
-      expect(weights).toEqual({ cart: [50, 100, 80, 60, 40, 20, 0], checkout: [50, 100, 80, 0] });
+      expect(weights).toEqual({ cart: [TRICKLE, 50, 100, 80, 60, 40, 20, 0], checkout: [TRICKLE, 50, 100, 80, 0] });
       expect(summary.split('\n')[0]).toContain('⚠️');
       expect(summary).toMatch(/checkout.*updated stable had [\d.]+x/);
     },

@@ -44,7 +44,7 @@ const releaseAndListWeights = async (app: AppSandbox, controls = {}) => {
     const percent = (100 * getCanaryWeight(app)) / backends.reduce((sum, { weight }) => sum + weight, 0);
     if (percent !== (weights.at(-1) ?? 0)) weights.push(percent);
   }, 1_000);
-  const { run, harmed } = await app.release({}, controls).finally(() => clearInterval(timer));
+  const { run, harmed } = await app.release({ trickle: 'false' }, controls).finally(() => clearInterval(timer));
   return { status: run.outputs['status'], weights, harmed, log: run.stdout };
 };
 

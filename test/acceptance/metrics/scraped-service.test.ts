@@ -4,7 +4,7 @@ import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import type { AuditEntry } from '../../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
-import { HOLDING_50_S } from '../harness/log-lines.ts';
+import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import { expectStatus, runCommandJob, startShopRelease } from '../harness/rollout-control.ts';
 import type { ReleaseRun, Shop, StepInputs } from '../harness/shop.ts';
 import { BAD_IMAGE, expectCleanedUp, expectClusterUntouched, inShop } from '../harness/shop.ts';
@@ -152,7 +152,7 @@ describe.concurrent("the canary's copy of the Service through which Prometheus d
     'a sweep deletes the metrics Service copy of a killed run',
     inShopWithServiceMonitor(async (shop) => {
       const run = startShopRelease(shop, { ...ANALYSED_INPUTS, interval: '50s' });
-      await run.waitForLogLine(HOLDING_50_S);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       await run.die();
       expect(shop.listLeftovers()).toContain(`Service ${COPY_NAME}`);
 

@@ -78,7 +78,7 @@ describe('a canary whose only pod is evicted', () => {
     'is still rolled back for its own errors',
     inShop(WITH_USERS, async (shop) => {
       const running = start(shop, { image: BAD_IMAGE });
-      await running.waitForLogLine(HOLDING_WEIGHT);
+      await running.waitForLogLine(/Holding this trickle/);
       evictAppPods(shop, 'checkout-canary', 5_000);
       const release = await running.ended;
 

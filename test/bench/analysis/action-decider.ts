@@ -1,5 +1,6 @@
 import type { EvidenceStream, RequestCounts } from '../../../src/base/model/evidence.ts';
 import type { MetricVerdict } from '../../../src/base/model/metric.ts';
+import type { EvidenceSpec } from '../../../src/base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/base/model/plan.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { findObviousFailure } from '../../../src/core/analysis/comparison/backstop.ts';
@@ -13,7 +14,6 @@ import {
 import {
   analyseMetrics,
   buildEvidenceSettings,
-  type EvidenceSpec,
   MIN_FAILURES_FOR_ROLLBACK,
   ODDS_THRESHOLDS,
 } from '../../../src/core/analysis/comparison/verdict.ts';

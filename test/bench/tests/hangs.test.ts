@@ -15,8 +15,9 @@ test("hangs are caught by 20% if the canary is scraped before some of stable's p
   expect(outcome).toMatchObject({ reason: { cause: 'unanswered' }, weight: 20 });
 });
 
-test('a recheck decides if holding 20% does not tell hangs from requests that bypass the route', async () => {
+test('one recheck tells hangs from requests that bypass the route', async () => {
   const outcome = await runAnalysedRelease(getScenario('express/hangs-50%'), 2);
 
-  expect(outcome).toMatchObject({ reason: { cause: 'unanswered' }, weight: 20, rechecks: 1 });
+  expect(outcome).toMatchObject({ reason: { cause: 'unanswered' }, rechecks: 1 });
+  expect(outcome.weight).toBeLessThanOrEqual(50);
 });

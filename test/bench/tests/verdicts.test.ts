@@ -187,7 +187,7 @@ describe('a recheck', () => {
     ['404-for-all', 'rolled-back', 1],
     ['traefik/overloads-errors', 'rolled-back', 2],
     ['bot-404-sticks', 'promoted', 1],
-    ['both-slow-down', 'promoted', 1],
+    ['both-slow-down', 'promoted', 2],
   ])('%s ends as %s after %i rechecks', async (name, status, rechecks) => {
     const outcome = await analyse(getScenario(name), 1);
 
@@ -196,7 +196,8 @@ describe('a recheck', () => {
   });
 
   test('rolls back plain errors without a recheck', async () => {
-    const outcome = await analyse(getScenario('500-for-5%'), 1);
+    // With few failures, the test against stable's history can decide first, and its findings are rechecked.
+    const outcome = await analyse(getScenario('500-for-5%', { rps: 200 }), 1);
 
     expect(outcome.status).toBe('rolled-back');
     expect(outcome.rechecks).toBe(0);
@@ -337,7 +338,7 @@ describe('an incident on stable', () => {
 });
 
 test('promotes a version that is the first to need a warm-up', async () => {
-  const outcome = await analyse(getScenario('adds-cold-90s-second-release'), 1);
+  const outcome = await analyse(getScenario('adds-cold-90s-second-release'), 2);
 
   expect(outcome.status).toBe('promoted');
 });

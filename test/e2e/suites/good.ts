@@ -94,6 +94,8 @@ const runGoodRelease = async (context: SuiteContext, namespace: string): Promise
     ...shortInputs,
     metrics: `${HTTP_METRICS}${buildPresetMetricsInput('traefik')}`,
     steps: JSON.stringify(WEIGHTS.map((weight) => (weight === LONG_STEP.weight ? LONG_STEP : { weight, interval }))),
+    // A trickle would shorten the long step, whose API requests are counted for a whole minute.
+    trickle: 'false',
     route: 'httproute/checkout',
   };
   const shop = await grantPlannedRole(context, opened, inputs);

@@ -92,12 +92,6 @@ const cleanBacktest: Backtest = {
 };
 
 const advice: readonly ForecastAdvice[] = [
-  {
-    kind: 'first-weight',
-    weight: 100,
-    beforeChange: { detectionMs: 5_000, requests: 250, maxRequests: 250 },
-    afterChange: { detectionMs: 5_000, requests: 50, maxRequests: 50 },
-  },
   { kind: 'interval', factor: 3, firstIntervalMs: 180_000, beforeChange: 3, afterChange: 2 },
   {
     kind: 'sooner',
@@ -153,7 +147,6 @@ const FORECAST_FIXTURES: Readonly<Record<string, Forecast>> = {
       remedies: [
         { kind: 'strict', rolledBack: 4 },
         { kind: 'floor', metric: 'errors', floor: 0.02, rolledBack: 0 },
-        { kind: 'dispersion', metric: 'errors', dispersion: 3.6, rolledBack: 2 },
       ],
     },
     advice,
@@ -253,7 +246,7 @@ describe('the forecast in a plan report', () => {
             ...cleanBacktest,
             rollbackCount: 9,
             failedRunsByMetric: { [hostileText]: 9 },
-            remedies: [{ kind: 'dispersion', metric: hostileText, dispersion: 3, rolledBack: 1 }],
+            remedies: [{ kind: 'floor', metric: hostileText, floor: 0.02, rolledBack: 1 }],
           },
         }),
       ),

@@ -19,10 +19,10 @@ const MIN_HOEFFDING_STATISTIC = 5;
 
 const NO_DIFFERENCE: RiskDifference = { weight: 0, sum: 0 };
 
-export const addRiskDifference = (
-  before: RiskDifference | undefined,
-  { weight, sum }: RiskDifference,
-): RiskDifference => ({ weight: (before?.weight ?? 0) + weight, sum: (before?.sum ?? 0) + sum });
+export const addRiskDifference = ({ weight, sum }: RiskDifference, before = NO_DIFFERENCE): RiskDifference => ({
+  weight: before.weight + weight,
+  sum: before.sum + sum,
+});
 
 /**
  * Compares both versions' error rates over one time range, and gives the difference a Mantel-Haenszel weight. Totals

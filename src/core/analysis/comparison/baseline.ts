@@ -1,5 +1,6 @@
 // With `route: selector` the versions never have users at the same time. Stable is counted before the switch, and the
 // canary is compared with that baseline afterwards.
+
 import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
@@ -9,7 +10,8 @@ import type { Target } from '../../../base/model/target.ts';
 import { formatCount } from '../../../base/util/format.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
-import { listRequestSeries } from '../counting/new-series.ts';
+import { filterSampleSeries, listRequestSeries } from '../counting/new-series.ts';
+import { buildVerdict } from './check.ts';
 import {
   addRequestCounts,
   type EvidenceObservation,
@@ -50,20 +52,14 @@ export const compareWithStableBaseline = (
   settings: EvidenceSettings,
 ): Evidence => {
   const subject = addRequestCounts(evidence.subject, tick.subject);
-  return updateEvidence(
-    NO_EVIDENCE,
-    { step: tick.step, subject, reference: total.stable, referenceUpperLimit: null },
-    settings,
-  );
+  return updateEvidence(NO_EVIDENCE, { step: tick.step, subject, reference: total.stable }, settings);
 };
 
 /** Marks a metric as not analysed before the selector switch, because the canary has no users yet. */
 export const withBaselineVerdict = (metric: MetricState): MetricState => {
   const { requests = 0 } = metric.streams[0]?.total.stable ?? {};
   const explanation = `no users on the canary yet. Stable's baseline has ${formatCount(requests)} requests`;
-  return metric.streams.length === 0
-    ? metric
-    : { ...metric, verdict: { kind: 'ignored', evidenceScore: null, explanation } };
+  return metric.streams.length === 0 ? metric : { ...metric, verdict: buildVerdict('ignored', explanation) };
 };
 
 /**
@@ -79,20 +75,7 @@ const isScrapedViaService = ({ id }: Series, service: string | null): boolean =>
  * After a selector switch, both Services select the canary's pods, so a ServiceMonitor scrapes each pod twice. Only the
  * series scraped through the canary Service are kept.
  */
-export const withoutDuplicateScrapes = ({ selectors, service, canaryService }: Target, sample: Sample): Sample => {
-  if (
-    selectors === undefined ||
-    !listRequestSeries(sample).some((series) => isScrapedViaService(series, canaryService))
-  )
-    return sample;
-  const dropDuplicates = <AnySeries extends Series>(seriesList: readonly AnySeries[]): readonly AnySeries[] =>
-    seriesList.filter((series) => !isScrapedViaService(series, service));
-  if (sample.kind === 'counters')
-    return { ...sample, requests: dropDuplicates(sample.requests), failures: dropDuplicates(sample.failures) };
-  if (sample.kind !== 'buckets') return sample;
-  return {
-    ...sample,
-    buckets: dropDuplicates(sample.buckets),
-    ...(sample.sums && { sums: dropDuplicates(sample.sums) }),
-  };
-};
+export const withoutDuplicateScrapes = ({ selectors, service, canaryService }: Target, sample: Sample): Sample =>
+  selectors !== undefined && listRequestSeries(sample).some((series) => isScrapedViaService(series, canaryService))
+    ? filterSampleSeries(sample, (series) => !isScrapedViaService(series, service))
+    : sample;

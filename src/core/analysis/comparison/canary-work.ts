@@ -2,39 +2,26 @@
 // no failures, so its error rate alone would pass.
 
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { isCheckingWork, isDetectingHangs } from '../../../base/model/metric-spec.ts';
 import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import type { PresetFailureCause } from '../../../base/model/signals.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { wereClientsSplitForStep } from '../../../base/model/sticky-round.ts';
 import { isWorker } from '../../../base/model/worker.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
-import { checkResponsesAtFullLoad } from './full-load-responses.ts';
+import type { Check } from './check.ts';
+import { buildFailure, buildVerdict, hasReachedMaxHold } from './check.ts';
 import { type CanaryIdlePeriod, findCanaryIdlePeriod, findUnansweredEvidence } from './unanswered.ts';
-import type { EvidenceSpec } from './verdict.ts';
 import { describeCountsOfProbes, findLowShare, formatWorkShare } from './work-share.ts';
-
-const fail = (cause: PresetFailureCause, explanation: string): MetricVerdict => ({
-  kind: 'failed',
-  evidenceScore: null,
-  explanation,
-  cause,
-});
-
-const hold = (explanation: string): MetricVerdict => ({ kind: 'held', evidenceScore: null, explanation });
-
-const hasReachedMaxHold = ({ plan, analysis }: Rollout): boolean =>
-  analysis.stepExtensionMs >= plan.timings.noDataTimeoutMs;
 
 /** Keeps a step from ending while a failure is only suspected. The failure stands if it lasts for the whole hold. */
 const holdAtEndOfStep = (rollout: Rollout, failure: MetricVerdict): MetricVerdict | null => {
   const { plan, step, stage } = rollout;
   if (!hasStageFlag(stage, 'holdsStep') || stage.heldMs < (plan.steps[step]?.intervalMs ?? 0)) return null;
-  return hasReachedMaxHold(rollout) ? failure : hold(failure.explanation);
+  return hasReachedMaxHold(rollout) ? failure : buildVerdict('held', failure.explanation);
 };
 
 const getCurrentStepTraffic = ({ record }: Rollout, { traffic }: MetricState) =>
@@ -57,7 +44,9 @@ const checkIdleStickyCanary = (rollout: Rollout, metric: MetricState, idleMs: Ms
   if (step < plan.steps.length - 1 && !shouldHaveClients) return null;
   const text = `the canary served no user requests for ${formatDuration(idleMs)}. Either it hangs, or all clients are pinned to stable`;
   const stepMs = getCurrentStepTraffic(rollout, metric)?.ms ?? 0;
-  return Math.min(idleMs, stepMs) < plan.timings.noDataTimeoutMs ? hold(text) : fail('no-users', text);
+  return Math.min(idleMs, stepMs) < plan.timings.noDataTimeoutMs
+    ? buildVerdict('held', text)
+    : buildFailure('no-users', text);
 };
 
 const describeWhyCanaryIsIdle = ({ plan }: Rollout): string => {
@@ -73,8 +62,8 @@ const buildIdleVerdict = (rollout: Rollout, idle: CanaryIdlePeriod): MetricVerdi
     : ['served no user requests', 'It served requests earlier, so it has started to hang'];
   const state = `the canary ${nothing} for ${formatDuration(idle.durationMs)}, although about ${formatCount(idle.expectedRequests)} were expected`;
   return idle.hasAnswered
-    ? fail('unanswered', `${state}. ${earlier}`)
-    : fail('no-users', `${state}. ${describeWhyCanaryIsIdle(rollout)}`);
+    ? buildFailure('unanswered', `${state}. ${earlier}`)
+    : buildFailure('no-users', `${state}. ${describeWhyCanaryIsIdle(rollout)}`);
 };
 
 /**
@@ -89,10 +78,10 @@ const getMaxIdleMs = ({ plan }: Rollout, { traffic }: MetricState): Ms => {
   return Math.min(isWorker(plan) ? Infinity : MIN_IDLE_SHARE_OF_INTERVAL * intervalMs, plan.timings.noDataTimeoutMs);
 };
 
-const checkCanaryIsBusy = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricVerdict | null => {
+export const checkCanaryIsBusy: Check = (rollout, spec, metric) => {
   const { plan } = rollout;
   const idle = metric.traffic && findCanaryIdlePeriod(metric.traffic, plan, spec.signals?.probes ?? []);
-  if (idle == null) return null;
+  if (idle == null || metric.hasCounterDrop) return null;
   // The versions are scraped at different moments, so a burst can make the canary look idle for one interval.
   const lastsTwoScrapes = idle.durationMs >= 2 * (spec.provider?.bucketMs ?? plan.timings.counterIntervalMs);
   const isLong = idle.durationMs >= getMaxIdleMs(rollout, metric) && (lastsTwoScrapes || spec.signals !== undefined);
@@ -105,71 +94,44 @@ const checkCanaryIsBusy = (rollout: Rollout, spec: EvidenceSpec, metric: MetricS
 const MIN_SHARE_OF_JOBS = 0.25;
 
 /** Stable takes the jobs that the canary leaves, so they are not missing from the total, and the share must decide. */
-const checkShareOfJobs = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
+export const checkShareOfJobs: Check = (rollout, spec, metric) => {
+  if (spec.countedWork !== 'jobs' || metric.hasCounterDrop) return null;
   const step = getCurrentStepTraffic(rollout, metric);
   const share = step && findLowShare(rollout, [step], MIN_SHARE_OF_JOBS);
   if (share == null) return null;
   const explanation = `the canary ${formatWorkShare(rollout, share)}. Either it is stuck or slow, or the queue gives it too few`;
-  return holdAtEndOfStep(rollout, fail('unanswered', explanation));
+  return holdAtEndOfStep(rollout, buildFailure('unanswered', explanation));
 };
 
-const checkCountRisesWithWeight = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
-  const finding = describeCountsOfProbes(rollout, metric);
-  return finding === null ? null : fail('no-users', `the canary ${finding}. ${describeWhyCanaryIsIdle(rollout)}`);
+export const checkCountRisesWithWeight: Check = (rollout, spec, metric) => {
+  const finding = spec.onNoData === 'ignore' || metric.hasCounterDrop ? null : describeCountsOfProbes(rollout, metric);
+  return finding === null
+    ? null
+    : buildFailure('no-users', `the canary ${finding}. ${describeWhyCanaryIsIdle(rollout)}`);
 };
 
 /** The evidence of hangs has about this weight in a preset's score too. */
 const HANG_EVIDENCE_WEIGHT = 0.05;
 
-const checkMissingResponses = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
+export const checkMissingResponses: Check = (rollout, spec, metric) => {
+  // A preset has this evidence in its score. A good version may count the requests of some routes under others.
+  const isPreset = spec.signals !== undefined && spec.gate === undefined;
+  if (!isDetectingHangs(spec) || isPreset || selectsSomeRoutes(spec)) return null;
   const evidence = findUnansweredEvidence(rollout, metric);
   if (evidence === null) return null;
   const { rollbackOdds, holdOdds } = rollout.plan.analysis;
   const { explanation, symptom, needsMoreTime } = evidence;
   const evidenceScore = HANG_EVIDENCE_WEIGHT * evidence.evidenceScore;
   if (evidenceScore >= rollbackOdds)
-    return { ...fail('unanswered', explanation), evidenceScore, recheckCause: symptom };
+    return { ...buildFailure('unanswered', explanation), evidenceScore, recheckCause: symptom };
   const isSuspect = needsMoreTime === true || evidenceScore >= holdOdds;
-  return isSuspect && !hasReachedMaxHold(rollout) ? hold(explanation) : null;
-};
-
-/** After this time at one weight, the service's total there is known better than its total without the canary. */
-const MAX_UNDECIDED_HANGS_MS: Ms = 2 * 60_000;
-
-/** Asks once for a recheck if holding the weight has not told hangs from requests that bypass the route. */
-const checkUndecidedHangs = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
-  if (!canRecheck(rollout) || findExplainingRecheck(rollout, metric.name, 'unanswered') !== undefined) return null;
-  const stepMs = getCurrentStepTraffic(rollout, metric)?.ms ?? 0;
-  const evidence = stepMs < MAX_UNDECIDED_HANGS_MS ? null : findUnansweredEvidence(rollout, metric);
-  if (evidence?.needsMoreTime !== true) return null;
-  return { ...fail('unanswered', evidence.explanation), recheckCause: evidence.symptom };
+  return isSuspect && !hasReachedMaxHold(rollout) ? buildVerdict('held', explanation) : null;
 };
 
 /** Without a router, a good canary may never get work. `on-no-data: ignore` on the user's own counter accepts that. */
-const isIdleCanaryAccepted = ({ plan }: Rollout, spec: EvidenceSpec, { traffic }: MetricState): boolean => {
+export const mustCanaryWork = ({ plan }: Rollout, spec: EvidenceSpec, { traffic }: MetricState): boolean => {
   const mayStayIdle =
     spec.countedWork !== undefined && spec.onNoData === 'ignore' && plan.capabilities.splitUnit === 'pods';
-  return mayStayIdle && traffic !== undefined && findCanaryIdlePeriod(traffic, plan, [])?.hasAnswered === false;
-};
-
-/** Returns the verdict of each check of the canary's work, or null for a check without a finding. */
-export const checkCanaryWork = (
-  rollout: Rollout,
-  spec: EvidenceSpec,
-  metric: MetricState,
-): readonly (MetricVerdict | null)[] => {
-  if (!isCheckingWork(spec) || isIdleCanaryAccepted(rollout, spec, metric)) return [];
-  const verdicts: (MetricVerdict | null)[] = [];
-  // A preset has this evidence in its score. A good version may count the requests of some routes under others.
-  const isPreset = spec.signals !== undefined && spec.gate === undefined;
-  if (isDetectingHangs(spec) && !isPreset && !selectsSomeRoutes(spec))
-    verdicts.push(checkMissingResponses(rollout, metric));
-  if (metric.hasCounterDrop !== true) {
-    verdicts.push(checkCanaryIsBusy(rollout, spec, metric));
-    if (spec.countedWork === 'jobs') verdicts.push(checkShareOfJobs(rollout, metric));
-    if (spec.onNoData !== 'ignore') verdicts.push(checkCountRisesWithWeight(rollout, metric));
-  }
-  if (isDetectingHangs(spec) && !spec.dryRun && spec.provider === undefined)
-    verdicts.push(checkUndecidedHangs(rollout, metric), checkResponsesAtFullLoad(rollout, metric));
-  return verdicts;
+  const isIdle = traffic !== undefined && findCanaryIdlePeriod(traffic, plan, [])?.hasAnswered === false;
+  return isCheckingWork(spec) && !(mayStayIdle && isIdle);
 };

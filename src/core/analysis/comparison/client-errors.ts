@@ -4,6 +4,7 @@
 import { parseCountKey } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
+import { isCountingResponses } from '../../../base/model/metric-spec.ts';
 import {
   addRouteCounts,
   listCountedRoutes,
@@ -11,12 +12,22 @@ import {
   sumMatchingCounts,
 } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
-import { getReportedRouteCounts } from '../../../base/model/reported-counts.ts';
+import {
+  formatProbeCondition,
+  getReportedRouteCounts,
+  toReportedCountsByVersion,
+} from '../../../base/model/reported-counts.ts';
+import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { isAbandonedStatus, isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
 import { quoteRouteLabel } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { CLIENT_ERRORS_KEY, countAllRequests, countSymptom, countUnsuccessfulResponses } from '../recheck/symptom.ts';
+import { usesStableBaseline } from './baseline.ts';
+import type { Check } from './check.ts';
+import { buildFailure, buildVerdict } from './check.ts';
 import { selectCountedResponses } from './counted-requests.ts';
-import { scoreTotals } from './evidence.ts';
+import type { EvidenceSettings } from './evidence.ts';
+import { buildSimpleSettings, scoreTotals } from './evidence.ts';
 import { hasFailureRatioRisen } from './poisson.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
@@ -34,13 +45,13 @@ interface ClientErrorComparison extends ResponseComparison {
   readonly excess: number;
 }
 
-const listClientErrorStatuses = (counts: RouteCounts): readonly string[] => [
-  ...new Set(
-    Object.keys(counts)
-      .map((key) => parseCountKey(key)[0])
-      .filter(isClientError),
-  ),
-];
+const listClientErrorStatuses = (counts: RouteCounts): readonly string[] =>
+  [...new Set(Object.keys(counts).map((key) => parseCountKey(key)[0]))].filter(isClientError);
+
+const toShareOfRequests = (counts: RouteCounts, failures: number): RequestCounts => ({
+  requests: countAllRequests(counts),
+  failures,
+});
 
 /** Lists the tests: one for each route, one for each status, and one for all client errors together. */
 const listClientErrorSymptoms = (canary: RouteCounts, stable: RouteCounts, byRoute: boolean): readonly Symptom[] => {
@@ -58,13 +69,13 @@ const listClientErrorSymptoms = (canary: RouteCounts, stable: RouteCounts, byRou
 const compareShareOfRequests = (
   steps: readonly StepResponses[],
   count: (counts: RouteCounts) => number,
-  settings: { readonly dispersion: number; readonly tolerance: number },
+  settings: EvidenceSettings,
 ): ResponseComparison & { readonly excess: number } => {
-  const selectCounts = (counts: RouteCounts) => ({ requests: countAllRequests(counts), failures: count(counts) });
-  const excess = steps.reduce(
-    (sum, { canary, stable }) =>
-      sum + count(canary) - (count(stable) * countAllRequests(canary)) / Math.max(1, countAllRequests(stable)),
-    0,
+  const selectCounts = (counts: RouteCounts) => toShareOfRequests(counts, count(counts));
+  const excess = sumBy(
+    steps,
+    ({ canary, stable }) =>
+      count(canary) - (count(stable) * countAllRequests(canary)) / Math.max(1, countAllRequests(stable)),
   );
   return { ...compareResponseCounts(steps, selectCounts, settings), excess };
 };
@@ -84,7 +95,7 @@ const withEarlierSteps: typeof compareShareOfRequests = (steps, count, settings)
     hasFailureRatioRisen(sumStable(steps.slice(-last)), sumStable(steps.slice(0, -last))),
   );
   if (evidenceScore < MIN_ODDS_OF_LOST_SUCCESSES || hasStableChanged) return comparison;
-  const totalsScore = scoreTotals(canary, stable, { ...settings, stepCount: 1, ceiling: null, floor: null });
+  const totalsScore = scoreTotals(canary, stable, settings);
   return { ...comparison, evidenceScore: Math.max(evidenceScore, totalsScore) };
 };
 
@@ -94,7 +105,7 @@ const withEarlierSteps: typeof compareShareOfRequests = (steps, count, settings)
  */
 const hasLostSuccesses = (steps: readonly StepResponses[], { symptom, excess }: ClientErrorComparison): boolean => {
   const count = (counts: RouteCounts): number => countUnsuccessfulResponses(counts, symptom.route);
-  const unsuccessful = compareShareOfRequests(steps, count, { dispersion: 1, tolerance: 1 });
+  const unsuccessful = compareShareOfRequests(steps, count, buildSimpleSettings(1));
   return unsuccessful.evidenceScore >= MIN_ODDS_OF_LOST_SUCCESSES && unsuccessful.excess >= excess / 2;
 };
 
@@ -119,7 +130,7 @@ export const findClientErrorEvidence = (
   for (const symptom of symptoms) {
     if (countSymptom(canary, symptom) < MIN_CLIENT_ERRORS) continue;
     const count = (counts: RouteCounts): number => countSymptom(counts, symptom);
-    const settings = { dispersion, tolerance: CLIENT_ERROR_TOLERANCE };
+    const settings = buildSimpleSettings(CLIENT_ERROR_TOLERANCE, dispersion);
     const comparison = { ...withEarlierSteps(steps, count, settings), symptom };
     if (comparison.evidenceScore > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
   }
@@ -129,10 +140,9 @@ export const findClientErrorEvidence = (
   if (finding === undefined) return null;
   const { symptom } = finding;
   const where = symptom.route === null ? '' : ` on ${quoteRouteLabel(symptom.route)}`;
-  const shown = selectCountedResponses(getReportedRouteCounts(metric), (each) => ({
-    requests: countAllRequests(each),
-    failures: countSymptom(each, symptom),
-  }));
+  const shown = selectCountedResponses(getReportedRouteCounts(metric), (each) =>
+    toShareOfRequests(each, countSymptom(each, symptom)),
+  );
   const status = findMostFrequentStatus(canary, symptom);
   // A gRPC server counts a call as `Canceled` when its client's deadline passes.
   const state = isAbandonedStatus(status)
@@ -140,9 +150,33 @@ export const findClientErrorEvidence = (
     : `the canary returns ${status}${where} where stable succeeds`;
   return {
     signal: 'client-errors',
-    evidenceScore: comparisons.reduce((sum, { evidenceScore }) => sum + evidenceScore, 0) / symptoms.length,
+    evidenceScore: sumBy(comparisons, ({ evidenceScore }) => evidenceScore) / symptoms.length,
     failures: finding.canary.failures,
     explanation: `${state}. Share of all requests: ${formatFailureRates(shown)}`,
     symptom,
   };
+};
+
+/**
+ * A canary with up to this many successful requests can still count as having none, because health probes that were not
+ * subtracted look like successes.
+ */
+const MAX_STRAY_PROBES = 3;
+
+/** Prevents a pass if hardly any canary request succeeded, even with too few requests for a statistical test. */
+export const checkCanaryHasSuccesses: Check = (rollout, spec, { counts, total }) => {
+  const hasStatuses = isCountingResponses(spec) && isPresetCheckEnabled(spec.signals, 'client-errors');
+  if (spec.kind !== 'counted' || (!hasStatuses && spec.gate !== undefined)) return null;
+  const { canary, stable } = hasStatuses
+    ? selectCountedResponses(counts, (each) => toShareOfRequests(each, countUnsuccessfulResponses(each, null)))
+    : toReportedCountsByVersion(total);
+  const successes = canary.requests - canary.failures;
+  const hasHardlyAnySuccess = successes <= MAX_STRAY_PROBES && canary.failures > 5 * successes;
+  if (!hasHardlyAnySuccess || 2 * stable.failures >= stable.requests) return null;
+  const explanation = `hardly any request to the canary succeeded${formatProbeCondition({ total })}. ${hasStatuses ? '3xx, 4xx and 5xx' : 'Failures'}: ${formatFailureRates({ canary, stable })}`;
+  // With `route: selector`, the test for client errors can never decide, because it needs traffic on both versions at
+  // once. All users are on the canary, so the metric fails now instead of waiting for that test.
+  const cannotWait =
+    hasStatuses && usesStableBaseline(rollout, spec) && canary.requests >= rollout.plan.analysis.minRequests;
+  return cannotWait ? buildFailure('client-errors', explanation) : buildVerdict('pending', explanation);
 };

@@ -2,7 +2,8 @@
 
 import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
-import type { ComparisonState, MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
+import type { MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
@@ -12,20 +13,26 @@ import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../.
 import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
 import { mayUsersHaveBeenSubtracted, withAssumedProbesAsUsers } from '../counting/assumed-probes.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
-import { getVersionUnderTest, NO_REQUEST_COUNTS } from '../counting/metric-state.ts';
-import { getLastRecheckEnd, getRecheckDurationMs } from '../recheck/doubt.ts';
+import { getVersionUnderTest } from '../counting/metric-state.ts';
+import { getRecheckDurationMs } from '../recheck/doubt.ts';
 import { getRecurringIncidentMs } from '../recheck/recurring-incidents.ts';
 import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
+import { emptyQueryWindow } from '../thresholds/sliding-window.ts';
 import { allowForWarmUp, getKnownWarmUp } from '../warm-up/allowance.ts';
 import { trackPodAges, updatePodHistory } from '../warm-up/pod-history.ts';
 import { measureNewPods } from '../warm-up/trend.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';
-import { addRequestCounts, computeFailureRatioUpperLimit, updateEvidence } from './evidence.ts';
+import {
+  addRequestCounts,
+  computeFailureRatioUpperLimit,
+  NO_EVIDENCE,
+  updateEvidence,
+  ZERO_COUNTS,
+} from './evidence.ts';
 import { updateLatencyProfiles } from './latency-profiles.ts';
-import { scorePoissonExcess } from './poisson.ts';
 import { addStepResponses } from './responses.ts';
 import { recordSickPod } from './sick-pod.ts';
-import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';
+import { buildEvidenceSettings, getMetricCalibration } from './verdict.ts';
 
 const NO_RECENT_READINGS: RecentReadings = {
   readings: { stable: [], canary: [] },
@@ -59,12 +66,8 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
  * incomplete scrapes becomes final. Counts that still wait for a scrape of the other version are saved as pending, and
  * compared with that version's next requests.
  */
-export const withoutRecentScrapes = ({
-  recentScrapes,
-  shareMeasurement: _share,
-  podHistory: _history,
-  ...metric
-}: MetricState): MetricState => {
+export const withoutRecentScrapes = (current: MetricState): MetricState => {
+  const { recentScrapes, shareMeasurement: _share, podHistory: _history, ...metric } = current;
   const { uncoveredReadings = [] } = recentScrapes ?? {};
   const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
     addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(uncoveredReadings, index));
@@ -72,15 +75,18 @@ export const withoutRecentScrapes = ({
 };
 
 /** Forgets the ages and the recent scrapes of the canary's pods, because other pods take their place. */
-export const withReplacedPods = (metric: MetricState): MetricState => ({
-  ...metric,
-  podAges: undefined,
-  podHistory: undefined,
-  recentScrapes: {
-    ...NO_RECENT_READINGS,
-    readings: { stable: metric.recentScrapes?.readings.stable ?? [], canary: [] },
-  },
-});
+export const withReplacedPods = (metric: MetricState): MetricState => {
+  const readings = { stable: metric.recentScrapes?.readings.stable ?? [], canary: [] };
+  return { ...metric, podAges: undefined, podHistory: undefined, recentScrapes: { ...NO_RECENT_READINGS, readings } };
+};
+
+/** Forgets the failures of a trickle that has passed. Among so few requests, a pod's first ones would weigh too much. */
+export const withoutTrickleFailures = (metric: MetricState): MetricState => {
+  const streams = metric.streams.map((stream) => ({ ...stream, evidence: NO_EVIDENCE }));
+  const recentScrapes = metric.recentScrapes && { ...NO_RECENT_READINGS, readings: metric.recentScrapes.readings };
+  const queryWindow = metric.queryWindow && emptyQueryWindow(metric.queryWindow);
+  return { ...metric, streams, recentScrapes, queryWindow, responsesByStep: undefined };
+};
 
 export interface ScrapedReadings {
   /** The counts of each scrape interval that qualifies for analysis. */
@@ -107,12 +113,8 @@ export const compareCanaryAndStableScrapes = (
   const isInDoubt = spec.signals?.areProbesAssumed && mayUsersHaveBeenSubtracted(rollout, spec.name);
   const toComparedReading = (reading: ScrapeReading): ScrapeReading =>
     isInDoubt ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
-  const { podAges, agedReadings } = trackPodAges(
-    rollout,
-    metric,
-    scraped[subject].readings.map(toComparedReading),
-    now,
-  );
+  const newReadings = scraped[subject].readings.map(toComparedReading);
+  const { podAges, agedReadings } = trackPodAges(rollout, metric, newReadings, now);
   const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
   const sickPod = subject === 'canary' ? withSickPod.sickPod : undefined;
   const allReferenceReadings = readings[getOtherVersion(subject)];
@@ -125,72 +127,43 @@ export const compareCanaryAndStableScrapes = (
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (isWithdrawingCanary(rollout) || isCountingMatchStep(rollout) || isOneSided) {
     const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings.map(toComparedReading));
-    return {
-      ...addScrapePairsToEvidence(rollout, spec, state, pairs),
-      recentScrapes: dropExpiredScrapes(rollout, readings, NO_RECENT_READINGS, null),
-    };
+    const recentScrapes = dropExpiredScrapes(rollout, { ...NO_RECENT_READINGS, readings });
+    return { ...addScrapePairsToEvidence(rollout, spec, state, pairs), recentScrapes };
   }
-  const aligned = alignCanaryAndStableScrapes(open, {
+
+  const sickPods = Number(referenceReadings.length < allReferenceReadings.length);
+  const { settledPairs, provisionalPairs, ...unsettled } = alignCanaryAndStableScrapes(open, {
     testedReadings: readings[subject],
     referenceReadings,
-    referenceTargetCount:
-      scraped[getOtherVersion(subject)].targetCount - Number(referenceReadings.length < allReferenceReadings.length),
+    referenceTargetCount: scraped[getOtherVersion(subject)].targetCount - sickPods,
     scrapeMs: spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs,
   });
-  const settled = addScrapePairsToEvidence(rollout, spec, state, aligned.settledPairs);
+  const settled = addScrapePairsToEvidence(rollout, spec, state, settledPairs);
   const { streams, responsesByStep, latencyProfiles } = settled;
-  const settledState = aligned.provisionalPairs.length === 0 ? null : { streams, responsesByStep, latencyProfiles };
-  return {
-    ...addScrapePairsToEvidence(rollout, spec, settled, aligned.provisionalPairs),
-    recentScrapes: dropExpiredScrapes(rollout, readings, aligned, settledState),
-  };
+  const settledState = provisionalPairs.length === 0 ? null : { streams, responsesByStep, latencyProfiles };
+  const recentScrapes = dropExpiredScrapes(rollout, { ...unsettled, readings, settled: settledState });
+  return { ...addScrapePairsToEvidence(rollout, spec, settled, provisionalPairs), recentScrapes };
 };
 
 /**
  * Lists both versions' scraped counts without aligning them in time. Used for an A/B test's cohort, during a rollback,
  * and when one version is planned to get no traffic.
  */
-const toUnalignedScrapeCounts = (
-  open: readonly OpenReading[],
-  reference: readonly ScrapeReading[],
-): readonly ReadingPair[] => {
-  const noCounts = { requests: 0, failures: [], counts: {} };
-  const noReference = { reference: null, worstCaseReference: null, totalReferenceRequests: 0 };
-  const stepIndex = open.at(-1)?.stepIndex ?? 0;
+const toUnalignedScrapeCounts = (open: readonly OpenReading[], reference: readonly ScrapeReading[]): ReadingPair[] => {
+  const unpaired = { reference: null, totalReferenceRequests: 0 };
+  const noSubject = { stepIndex: open.at(-1)?.stepIndex ?? 0, subject: { requests: 0, failures: [], counts: {} } };
   return [
-    ...reference.map(
-      (reading): ReadingPair => ({
-        ...noReference,
-        stepIndex,
-        to: reading.to,
-        subject: noCounts,
-        reference: reading,
-        worstCaseReference: reading,
-      }),
-    ),
-    ...open.map(
-      (reading): ReadingPair => ({
-        ...noReference,
-        stepIndex: reading.stepIndex,
-        to: reading.to,
-        subject: reading,
-      }),
-    ),
+    ...reference.map((reading) => ({ ...unpaired, ...noSubject, to: reading.to, reference: reading })),
+    ...open.map((reading) => ({ ...unpaired, stepIndex: reading.stepIndex, to: reading.to, subject: reading })),
   ];
 };
 
-const dropExpiredScrapes = (
-  rollout: Rollout,
-  readings: RecentReadings['readings'],
-  { openReadings, uncoveredReadings }: Pick<RecentReadings, 'openReadings' | 'uncoveredReadings'>,
-  settled: ComparisonState | null,
-): RecentReadings => {
+const dropExpiredScrapes = (rollout: Rollout, recent: RecentReadings): RecentReadings => {
+  const { readings, openReadings } = recent;
   const newest = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
   const oldest = openReadings.reduce((at, { from }) => Math.min(at, from), newest - getScrapeRetentionMs(rollout));
-  const keepRecent = (version: VersionRole): readonly ScrapeReading[] =>
-    readings[version].filter(({ to }) => to >= oldest);
-  const recentReadings = { stable: keepRecent('stable'), canary: keepRecent('canary') };
-  return { readings: recentReadings, openReadings, uncoveredReadings, settled };
+  const isKept = ({ to }: ScrapeReading): boolean => to >= oldest;
+  return { ...recent, readings: { stable: readings.stable.filter(isKept), canary: readings.canary.filter(isKept) } };
 };
 
 const addScrapePairsToEvidence = (
@@ -202,30 +175,17 @@ const addScrapePairsToEvidence = (
   // A recheck measures the whole service, and does not compare the versions.
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metric;
   const subject = getVersionUnderTest(rollout);
-  const recentReference = (metric.recentScrapes?.readings[getOtherVersion(subject)] ?? []).filter(
-    ({ to }) => to > getLastRecheckEnd(rollout),
-  );
+  const other = getOtherVersion(subject);
   const isAnalysed = !isWithdrawingCanary(rollout) && !isCountingMatchStep(rollout);
-  const sumRecentReferenceCounts = (index: number): RequestCounts => sumScrapedCounts(recentReference, index);
-  const streams = metric.streams.map((stream, index) =>
-    pairs.reduce((current, pair) => {
-      const withSubjectCounts =
-        pair.subject.failures.length === 0
-          ? current
-          : addPendingCounts(current, subject, sumScrapedCounts([pair.subject], index));
-      const withBothCounts =
-        pair.worstCaseReference === null
-          ? withSubjectCounts
-          : addPendingCounts(
-              withSubjectCounts,
-              getOtherVersion(subject),
-              sumScrapedCounts([pair.worstCaseReference], index),
-            );
-      return isAnalysed
-        ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.stepIndex, sumRecentReferenceCounts(index))
-        : withBothCounts;
-    }, stream),
-  );
+  const streams = metric.streams.map((before, index) => {
+    let stream = before;
+    for (const { subject: own, reference, stepIndex } of pairs) {
+      if (own.failures.length > 0) stream = addPendingCounts(stream, subject, sumScrapedCounts([own], index));
+      if (reference) stream = addPendingCounts(stream, other, sumScrapedCounts([reference], index));
+      if (isAnalysed) stream = addPendingCountsToEvidence(rollout, spec, stream, stepIndex);
+    }
+    return stream;
+  });
   if (!isAnalysed) return { ...metric, streams };
   if (spec.kind === 'latency') {
     const history = metric.counts?.[getOtherVersion(subject)] ?? {};
@@ -234,20 +194,14 @@ const addScrapePairsToEvidence = (
     const isImproving = measureNewPods(metric)?.trend === 'improving';
     return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
   }
-  const isPreset = spec.signals !== undefined && subject === 'canary';
-  return {
-    ...metric,
-    streams,
-    ...(isPreset && { responsesByStep: addStepResponses(rollout, metric.responsesByStep ?? [], pairs) }),
-  };
+  if (spec.signals === undefined || subject === 'stable') return { ...metric, streams };
+  return { ...metric, streams, responsesByStep: addStepResponses(rollout, metric.responsesByStep ?? [], pairs) };
 };
 
 const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: RequestCounts): EvidenceStream => ({
   ...stream,
-  pending: { ...stream.pending, [version]: addRequestCounts(stream.pending[version] ?? NO_REQUEST_COUNTS, counts) },
+  pending: { ...stream.pending, [version]: addRequestCounts(stream.pending[version] ?? ZERO_COUNTS, counts) },
 });
-
-const MIN_LOG_ODDS_OF_INCIDENT = Math.log(100);
 
 /** After the promotion, traffic returns to stable in two analysed steps. */
 const RETURN_STEPS = 2;
@@ -261,48 +215,25 @@ const addPendingCountsToEvidence = (
   spec: EvidenceSpec,
   stream: EvidenceStream,
   step: number,
-  recentReference: RequestCounts,
 ): EvidenceStream => {
   const subject = getVersionUnderTest(rollout);
   const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[getOtherVersion(subject)]];
   const plannedCalibration = getMetricCalibration(rollout.plan.analysis, spec.name);
   const isWithoutReference = isOtherVersionWithoutTraffic(rollout, subject);
-  const isReady =
-    subjectCounts !== null && (isWithoutReference || (referenceCounts !== null && referenceCounts.requests > 0));
-  if (!isReady) return stream;
+  if (subjectCounts === null || !(isWithoutReference || referenceCounts?.requests)) return stream;
   const rescaledStream = applyLatestDispersionEstimate(stream, plannedCalibration);
   const calibration = withLearnedDispersion(plannedCalibration, rescaledStream);
   const referenceUpperLimit = isWithoutReference
-    ? estimateIdleVersionFailureRatio(stream.total[getOtherVersion(subject)], recentReference, calibration.dispersion)
+    ? computeFailureRatioUpperLimit(stream.total[getOtherVersion(subject)], calibration.dispersion)
     : null;
-  const tick = { step, subject: subjectCounts, reference: referenceCounts ?? NO_REQUEST_COUNTS, referenceUpperLimit };
+  const tick = { step, subject: subjectCounts, reference: referenceCounts ?? ZERO_COUNTS, referenceUpperLimit };
   const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.latencyBound);
   const evidence = isVersionWithoutUsers(rollout, spec, getOtherVersion(subject))
     ? compareWithStableBaseline(rescaledStream, tick, settings)
     : updateEvidence(rescaledStream.evidence, tick, settings);
-  return {
-    ...rescaledStream,
-    pending: {
-      stable: carryOverExcessFailures(stream.pending.stable),
-      canary: carryOverExcessFailures(stream.pending.canary),
-    },
-    evidence,
-  };
-};
-
-/**
- * Returns the highest failure ratio that a version without traffic may have. It follows from the whole rollout, unless
- * the version's last requests failed clearly more often. An incident has then begun, which hits both versions.
- */
-const estimateIdleVersionFailureRatio = (
-  total: RequestCounts,
-  recent: RequestCounts,
-  dispersion: number,
-): number | null => {
-  const limit = computeFailureRatioUpperLimit(total, dispersion);
-  const isInIncident =
-    limit !== null && scorePoissonExcess(recent.failures, limit * recent.requests) >= MIN_LOG_ODDS_OF_INCIDENT;
-  return isInIncident ? computeFailureRatioUpperLimit(recent, dispersion) : limit;
+  const { stable, canary } = stream.pending;
+  const pending = { stable: carryOverExcessFailures(stable), canary: carryOverExcessFailures(canary) };
+  return { ...rescaledStream, pending, evidence };
 };
 
 /**

@@ -9,16 +9,14 @@ import { formatProbeCondition, toReportedCounts } from '../../../base/model/repo
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import { getWorkNoun, isWorker } from '../../../base/model/worker.ts';
 import { formatCount, formatRate, formatRatio, formatWeight, quoteRouteLabel } from '../../../base/util/format.ts';
-import { sumRequestCounts } from '../service/overdispersion-estimate.ts';
+import { findEndlessWarmUp } from '../warm-up/end.ts';
 import { listDisagreements } from './disagreements.ts';
-import { computeFailureRatio } from './evidence.ts';
-import { getCurrentDispersion, measureRepairedShares } from './metric-input.ts';
-import { CLEAR_CHANGE, type EventRate, isClearlyHigher } from './poisson.ts';
+import { computeFailureRatio, sumRequestCounts } from './evidence.ts';
+import { CLEAR_CHANGE, isClearlyHigher, toFailureRate } from './poisson.ts';
+import { measureRepairedShares } from './repairs.ts';
 import { findReportableSlowdown } from './slowdown.ts';
 import { findVanishedRoute } from './vanished-route.ts';
-import { getMetricCalibration } from './verdict.ts';
-
-const toFailureRate = ({ requests, failures }: RequestCounts): EventRate => ({ events: failures, exposure: requests });
+import { getCurrentDispersion, getMetricCalibration } from './verdict.ts';
 
 /** Reports a stable whose error rate was clearly higher in each of the last two steps than in the steps before them. */
 const findStableDegradation = (rollout: Rollout, metric: MetricState, isFinal: boolean): Concern | null => {
@@ -81,10 +79,17 @@ const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | nul
 };
 
 /** Reports a slowdown that was too short, or too close to the start of new pods, to cause a rollback. */
-const findUnconfirmedSlowdown = (rollout: Rollout, { name, latencyProfiles }: MetricState): Concern | null => {
-  const spec = rollout.plan.metrics.find((metric) => metric.name === name);
+const findUnconfirmedSlowdown = (rollout: Rollout, metric: MetricState): Concern | null => {
+  const { latencyProfiles } = metric;
+  const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
   if (spec?.kind !== 'latency' || spec.bound !== null || spec.dryRun || latencyProfiles === undefined) return null;
   if (!isComparedWithStable(spec)) return null;
+  const factor = findEndlessWarmUp(rollout, spec, metric);
+  if (factor !== null)
+    return {
+      kind: 'slower',
+      text: `The canary still had ${factor.toFixed(1)}x stable's latency at the end, and was not getting faster. New pods of the old version were slow too, so the cause may be a long warm-up or the nodes. Check that the latency falls`,
+    };
   const slowdown = findReportableSlowdown(spec, latencyProfiles, measureRepairedShares(rollout));
   if (slowdown?.kind !== 'mean') return null;
   return {

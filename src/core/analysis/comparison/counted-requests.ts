@@ -20,7 +20,7 @@ export const markStepStartInTotals = (stream: EvidenceStream, step: number): Evi
 };
 
 /** Returns the analysed requests from a step on, or null if it is not known where that step began. */
-const countRequestsSinceStep = (
+export const countRequestsSinceStep = (
   { total, totalsBeforeStep = [] }: EvidenceStream,
   step: number,
 ): CountsByVersion | null => {
@@ -37,18 +37,12 @@ export const selectCountedResponses = (
   select: (counts: RouteCounts) => RequestCounts,
 ): CountsByVersion => ({ canary: select(counts?.canary ?? {}), stable: select(counts?.stable ?? {}) });
 
-/** Both versions' counted requests, with a phrase for the part of the rollout that they cover. */
-interface ShownCounts {
-  readonly counts: CountsByVersion;
-  readonly periodText: string;
-}
-
-/** Selects a test's requests from the step at which `start` began, or else all that belong to its evidence. */
+/** Selects a test's requests from the step at which `start` began, or else all, with a phrase for that period. */
 export const selectShownCounts = (
   stream: EvidenceStream,
   start: EvidenceStart | null,
   context: AnalysisContext,
-): ShownCounts => {
+): { readonly counts: CountsByVersion; readonly periodText: string } => {
   const { versionUnderTest, step = 0, fullLoadStep, analysis } = context;
   const warmUpNote =
     analysis.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(analysis.ignoreFirstMs)}` : '';

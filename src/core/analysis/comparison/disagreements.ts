@@ -9,9 +9,10 @@ import { toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getWorkNoun, isWorker } from '../../../base/model/worker.ts';
 import { formatCount, formatPodCount, quoteRouteLabel } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
 import { countUnscrapedCanaryPods, getLastingScrapeFailureMs } from '../counting/failed-scrapes.ts';
-import { MIN_EXPECTED_REQUESTS, seemsTotalLower } from './unanswered.ts';
+import { findControlRoutedShare, MIN_EXPECTED_REQUESTS, seemsTotalLower } from './unanswered.ts';
 import { findVanishedRoute } from './vanished-route.ts';
 import {
   describeCountsOfProbes,
@@ -90,8 +91,7 @@ const describeLowShare = (rollout: Rollout, metric: MetricState): string | null 
   if (probes !== null) return `The canary ${probes}. Check that users reach the new version`;
   const steps = metric.traffic?.countsByStep ?? [];
   // A control shows how much the old version gets in the canary's place. That is no excuse if both got only probes.
-  const control = rollout.analysis.rechecks?.findLast(({ control }) => control?.routedShare !== undefined)?.control;
-  const routedShare = steps.every(mayBeOnlyProbes) ? 1 : (control?.routedShare ?? 1);
+  const routedShare = steps.every(mayBeOnlyProbes) ? 1 : (findControlRoutedShare(rollout) ?? 1);
   const share = findLowShare(rollout, steps, MIN_PART_OF_SHARE * routedShare);
   if (share === null) return null;
   const advice = isWorker(rollout.plan)
@@ -103,12 +103,12 @@ const describeLowShare = (rollout: Rollout, metric: MetricState): string | null 
 /** Counts a worker's pods that have recently finished no job, while stable's pods finished many. */
 const countIdleWorkerPods = ({ plan, observation }: Rollout, { recentScrapes }: MetricState): number => {
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
-  const stablePodMs = stable.reduce((sum, { from, to }) => sum + to - from, 0);
+  const stablePodMs = sumBy(stable, ({ from, to }) => to - from);
   if (!isWorker(plan) || stablePodMs === 0) return 0;
   const jobsPerPodMs = sumScrapedCounts(stable).requests / stablePodMs;
   let idlePods = 0;
   for (const [pod, scrapes] of Map.groupBy(canary, ({ pod }) => pod)) {
-    const scrapedMs = scrapes.reduce((sum, { from, to }) => sum + to - from, 0);
+    const scrapedMs = sumBy(scrapes, ({ from, to }) => to - from);
     const isRunning = Object.hasOwn(observation?.canary?.restartFingerprints ?? {}, pod ?? '');
     const wasExpectedToWork = scrapes.length > 2 && jobsPerPodMs * scrapedMs >= MIN_EXPECTED_REQUESTS;
     if (isRunning && wasExpectedToWork && sumScrapedCounts(scrapes).requests === 0) idlePods += 1;

@@ -1,5 +1,7 @@
 // The sequential test that compares the version under test (the subject) with the other version (the reference).
+
 import type { Evidence, EvidenceStart, RequestCounts } from '../../../base/model/evidence.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { addRiskDifference, compareErrorRates, compareErrorRateWithLimit } from './backstop.ts';
 
 /** The new requests and failures of both versions over the same time range, from one poll. */
@@ -9,10 +11,10 @@ export interface EvidenceObservation {
   readonly subject: RequestCounts;
   readonly reference: RequestCounts;
   /**
-   * The upper limit of the other version's failure ratio, derived from its earlier counts. Null unless the plan sends
+   * The upper limit of the other version's failure ratio, derived from its earlier counts. Unset unless the plan sends
    * all traffic to the version under test.
    */
-  readonly referenceUpperLimit: number | null;
+  readonly referenceUpperLimit?: number | null;
 }
 
 export interface EvidenceSettings {
@@ -26,6 +28,15 @@ export interface EvidenceSettings {
   readonly ceiling: number | null;
   readonly floor: number | null;
 }
+
+/** Builds the settings of a test without the user's limits. */
+export const buildSimpleSettings = (tolerance: number, dispersion = 1, stepCount = 1): EvidenceSettings => ({
+  stepCount,
+  tolerance,
+  dispersion,
+  ceiling: null,
+  floor: null,
+});
 
 /**
  * The alternative hypotheses: how many times worse than the tolerance the version under test may be. Their prior
@@ -46,7 +57,7 @@ const CONFIDENCE_95_ODDS = 20;
 export const MAX_EVIDENCE_SCORE = 1e12;
 
 export const ZERO_COUNTS: RequestCounts = { requests: 0, failures: 0 };
-const createZeroArray = (template: readonly unknown[]): readonly number[] => template.map(() => 0);
+const createZeroArray = (template: readonly unknown[]): number[] => template.map(() => 0);
 
 export const NO_EVIDENCE: Evidence = {
   starts: [],
@@ -64,6 +75,9 @@ export const addRequestCounts = (a: RequestCounts, b: RequestCounts): RequestCou
 
 export const computeFailureRatio = ({ requests, failures }: RequestCounts): number =>
   requests > 0 ? Math.min(1, failures / requests) : 0;
+
+export const sumRequestCounts = (counts: readonly RequestCounts[]): RequestCounts =>
+  counts.reduce(addRequestCounts, ZERO_COUNTS);
 
 /** Replaces impossible counts with 0, and caps the failures at the number of requests. */
 export const sanitiseCounts = ({ requests, failures }: RequestCounts): RequestCounts => {
@@ -83,73 +97,50 @@ export const updateEvidence = (
   observation: EvidenceObservation,
   settings: EvidenceSettings,
 ): Evidence => {
-  const subject = sanitiseCounts(observation.subject);
-  const reference = sanitiseCounts(observation.reference);
-  const { dispersion, ceiling, floor } = settings;
-  const logRatios =
-    observation.referenceUpperLimit === null
-      ? computeTwoSampleLogRatios(subject, reference, settings)
-      : computeLogRatiosAgainstPastRate(subject, observation.referenceUpperLimit, settings);
-  // `observation.referenceUpperLimit` allows for bursts of failures, but the check for obvious failures (backstop.ts)
-  // must not. The limit on the failure ratio is therefore recomputed with a burst size (phi) of 1.
-  const difference =
-    observation.referenceUpperLimit === null
-      ? compareErrorRates(subject, reference)
-      : compareErrorRateWithLimit(subject, computeFailureRatioUpperLimit(evidence.reference, 1));
-  const starts = startSequentialTestForNewStep(evidence, observation.step, settings);
-  const updateLimitTest = (logs: readonly number[], tally: RequestCounts, limit: number | null): readonly number[] =>
+  const [subject, reference] = [sanitiseCounts(observation.subject), sanitiseCounts(observation.reference)];
+  const { step, referenceUpperLimit = null } = observation;
+  const { tolerance, dispersion, ceiling, floor } = settings;
+  let logRatios = computeTwoSampleLogRatios(subject, reference, settings);
+  let upperBounds = computeUpperBoundLogRatios(subject, reference, dispersion);
+  let difference = compareErrorRates(subject, reference);
+  if (referenceUpperLimit !== null) {
+    logRatios = computeOneSampleLogRatios(subject, tolerance * referenceUpperLimit, dispersion);
+    upperBounds = createZeroArray(UPPER_BOUND_MULTIPLES);
+    // `referenceUpperLimit` allows for bursts of failures, but the backstop must not.
+    difference = compareErrorRateWithLimit(subject, computeFailureRatioUpperLimit(evidence.reference, 1));
+  }
+
+  // Each step starts a test of its own. A step beyond the planned ones would have no weight in the evidence score.
+  const starts = [...evidence.starts];
+  if (!starts.some(({ startStep }) => startStep === step) && starts.length < Math.max(1, settings.stepCount))
+    starts.push({ startStep: step, logRatios: [], testedCounts: ZERO_COUNTS, referenceCounts: ZERO_COUNTS });
+  const updateLimitTest = (logs: readonly number[], limit: number | null): readonly number[] =>
     limit === null
       ? []
-      : addLogRatios(logs, repeatLogRatios(computeOneSampleLogRatios(tally, limit, dispersion), starts.length));
+      : addLogRatios(
+          logs,
+          starts.flatMap(() => computeOneSampleLogRatios(subject, limit, dispersion)),
+        );
   return {
-    starts: starts.map((start) => ({
-      startStep: start.startStep,
-      logRatios: addLogRatios(start.logRatios, logRatios),
-      testedCounts: addRequestCounts(start.testedCounts, subject),
-      referenceCounts: addRequestCounts(start.referenceCounts, reference),
-      riskDifference: addRiskDifference(start.riskDifference, difference),
-    })),
-    ceiling: { ...evidence.ceiling, subject: updateLimitTest(evidence.ceiling.subject, subject, ceiling) },
-    floorLogRatios: updateLimitTest(evidence.floorLogRatios, subject, floor),
-    upperBoundLogRatios:
-      observation.referenceUpperLimit === null
-        ? addLogRatios(evidence.upperBoundLogRatios, computeUpperBoundLogRatios(subject, reference, dispersion))
-        : evidence.upperBoundLogRatios,
+    starts: starts.map(
+      (start): EvidenceStart => ({
+        startStep: start.startStep,
+        logRatios: addLogRatios(start.logRatios, logRatios),
+        testedCounts: addRequestCounts(start.testedCounts, subject),
+        referenceCounts: addRequestCounts(start.referenceCounts, reference),
+        riskDifference: addRiskDifference(difference, start.riskDifference),
+      }),
+    ),
+    ceiling: { ...evidence.ceiling, subject: updateLimitTest(evidence.ceiling.subject, ceiling) },
+    floorLogRatios: updateLimitTest(evidence.floorLogRatios, floor),
+    upperBoundLogRatios: addLogRatios(evidence.upperBoundLogRatios, upperBounds),
     subject: addRequestCounts(evidence.subject, subject),
     reference: addRequestCounts(evidence.reference, reference),
   };
 };
 
-/**
- * Starts a separate sequential test when a step is seen for the first time. A step beyond the planned number gets no
- * test, because that test would have no weight in the evidence score.
- */
-const startSequentialTestForNewStep = (
-  { starts }: Evidence,
-  startStep: number,
-  { stepCount }: EvidenceSettings,
-): Evidence['starts'] =>
-  starts.some((start) => start.startStep === startStep) || starts.length >= Math.max(1, stepCount)
-    ? starts
-    : [
-        ...starts,
-        {
-          startStep,
-          logRatios: createZeroArray(ALTERNATIVE_RATIOS),
-          testedCounts: ZERO_COUNTS,
-          referenceCounts: ZERO_COUNTS,
-        },
-      ];
-
 const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): readonly number[] =>
   logRatios.map((logRatio, index) => (logs[index] ?? 0) + logRatio);
-
-const repeatLogRatios = (logRatios: readonly number[], times: number): readonly number[] =>
-  Array.from({ length: times }, () => logRatios).flat();
-
-/** Returns the share of all requests that went to the version under test. */
-const computeTestedVersionTrafficShare = (subject: RequestCounts, reference: RequestCounts): number =>
-  subject.requests / (subject.requests + reference.requests);
 
 /**
  * Computes the log-likelihood ratio of each alternative hypothesis, from how the failures split between the versions.
@@ -163,24 +154,24 @@ const computeTestedVersionTrafficShare = (subject: RequestCounts, reference: Req
 const computeTwoSampleLogRatios = (
   subject: RequestCounts,
   reference: RequestCounts,
-  { tolerance, dispersion }: EvidenceSettings,
-): readonly number[] => {
-  if (subject.requests === 0 || reference.requests === 0) return createZeroArray(ALTERNATIVE_RATIOS);
-  const w = computeTestedVersionTrafficShare(subject, reference);
-  const totalFailures = subject.failures + reference.failures;
-  const nullLogTerm = Math.log1p((tolerance - 1) * w);
+  settings: EvidenceSettings,
+): number[] => {
+  const { tolerance, dispersion } = settings;
+  const base = scoreFailureSplit(subject, reference, tolerance);
   return ALTERNATIVE_RATIOS.map(
-    (ratio) =>
-      (subject.failures * Math.log(ratio) + totalFailures * (nullLogTerm - Math.log1p((tolerance * ratio - 1) * w))) /
-      dispersion,
+    (ratio) => (scoreFailureSplit(subject, reference, tolerance * ratio) - base) / dispersion,
   );
 };
 
-const computeLogRatiosAgainstPastRate = (
-  subject: RequestCounts,
-  referenceLimit: number,
-  { tolerance, dispersion }: EvidenceSettings,
-): readonly number[] => computeOneSampleLogRatios(subject, tolerance * referenceLimit, dispersion);
+const computeUpperBoundLogRatios = (subject: RequestCounts, reference: RequestCounts, dispersion: number): number[] =>
+  UPPER_BOUND_MULTIPLES.map((multiple) => -scoreFailureSplit(subject, reference, multiple) / dispersion);
+
+/** Returns the log-likelihood ratio that the version under test fails `ratio` times as often, and not equally often. */
+const scoreFailureSplit = (subject: RequestCounts, reference: RequestCounts, ratio: number): number => {
+  if (subject.requests === 0 || reference.requests === 0) return 0;
+  const share = subject.requests / (subject.requests + reference.requests);
+  return subject.failures * Math.log(ratio) - (subject.failures + reference.failures) * Math.log1p((ratio - 1) * share);
+};
 
 /**
  * A smaller limit on the failure ratio is raised to this value, because with a limit of 0 a single failure would be
@@ -196,30 +187,15 @@ const computeOneSampleLogRatios = (
   { requests, failures }: RequestCounts,
   requestedLimit: number,
   dispersion: number,
-): readonly number[] => {
+): number[] => {
   if (requestedLimit >= 1) return createZeroArray(ALTERNATIVE_RATIOS);
   const limit = Math.max(MIN_FAILURE_RATIO_LIMIT, requestedLimit);
   return ALTERNATIVE_RATIOS.map((ratio) => {
     const alternativeRatio = Math.min(limit * ratio, (1 + limit) / 2);
-    const [logPerFailure, logPerSuccess] = [
-      Math.log(alternativeRatio / limit),
-      Math.log1p(-alternativeRatio) - Math.log1p(-limit),
-    ];
+    const logPerFailure = Math.log(alternativeRatio / limit);
+    const logPerSuccess = Math.log1p(-alternativeRatio) - Math.log1p(-limit);
     return (failures * logPerFailure + (requests - failures) * logPerSuccess) / dispersion;
   });
-};
-
-const computeUpperBoundLogRatios = (
-  subject: RequestCounts,
-  reference: RequestCounts,
-  dispersion: number,
-): readonly number[] => {
-  if (subject.requests === 0 || reference.requests === 0) return createZeroArray(UPPER_BOUND_MULTIPLES);
-  const w = computeTestedVersionTrafficShare(subject, reference);
-  const totalFailures = subject.failures + reference.failures;
-  return UPPER_BOUND_MULTIPLES.map(
-    (multiple) => (totalFailures * Math.log1p((multiple - 1) * w) - subject.failures * Math.log(multiple)) / dispersion,
-  );
 };
 
 const mixLikelihoodRatios = (logs: readonly number[]): number =>
@@ -230,20 +206,16 @@ const mixLikelihoodRatios = (logs: readonly number[]): number =>
  * advance. A test that has not started yet counts as the neutral score 1.
  */
 const combinePerStepScores = (starts: readonly (readonly number[])[], steps: number): number => {
-  const plannedStarts = starts.slice(0, Math.max(1, steps));
-  const startedWeight = plannedStarts.reduce((sum, _, index) => sum + getStepWeightInEvidenceScore(index, steps), 0);
-  return plannedStarts.reduce(
-    (sum, logs, index) => sum + getStepWeightInEvidenceScore(index, steps) * mixLikelihoodRatios(logs),
-    Math.max(0, 1 - startedWeight),
-  );
+  const tests = starts
+    .slice(0, Math.max(1, steps))
+    .map((logs, index) => ({ logs, weight: getStepWeight(index, steps) }));
+  const unstartedWeight = Math.max(0, 1 - sumBy(tests, ({ weight }) => weight));
+  return unstartedWeight + sumBy(tests, ({ logs, weight }) => weight * mixLikelihoodRatios(logs));
 };
 
-const getStepWeightInEvidenceScore = (index: number, steps: number): number => {
-  const laterSteps = Math.max(0, steps - 1);
-  const firstWeight = laterSteps === 0 ? 1 : FIRST_STEP_WEIGHT;
-  if (index === 0) return firstWeight;
-  if (index > laterSteps) return 0;
-  return (1 - firstWeight) / laterSteps;
+const getStepWeight = (index: number, steps: number): number => {
+  if (index === 0) return steps > 1 ? FIRST_STEP_WEIGHT : 1;
+  return index < steps ? (1 - FIRST_STEP_WEIGHT) / (steps - 1) : 0;
 };
 
 const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly number[])[] =>
@@ -256,28 +228,21 @@ const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly numbe
  * tolerated. A score of 1 is neutral.
  */
 export const computeEvidenceScore = (evidence: Evidence, { stepCount, ceiling, floor }: EvidenceSettings): number => {
-  const relativeScore = combinePerStepScores(
-    evidence.starts.map(({ logRatios }) => logRatios),
-    stepCount,
-  );
+  const logs = evidence.starts.map(({ logRatios }) => logRatios);
+  let score = combinePerStepScores(logs, stepCount);
   // A version is acceptable if it is below the floor or within the tolerance, so the smaller of the two scores applies.
-  const flooredScore =
-    floor === null
-      ? relativeScore
-      : Math.min(relativeScore, combinePerStepScores(splitLogRatiosByStep(evidence.floorLogRatios), stepCount));
-  const odds =
-    ceiling === null
-      ? flooredScore
-      : (1 - CEILING_TEST_WEIGHT) * flooredScore +
-        CEILING_TEST_WEIGHT * computeEvidenceOfExceedingCeiling(evidence, stepCount);
-  return Math.min(odds, MAX_EVIDENCE_SCORE);
+  if (floor !== null)
+    score = Math.min(score, combinePerStepScores(splitLogRatiosByStep(evidence.floorLogRatios), stepCount));
+  if (ceiling !== null)
+    score =
+      (1 - CEILING_TEST_WEIGHT) * score + CEILING_TEST_WEIGHT * computeEvidenceOfExceedingCeiling(evidence, stepCount);
+  return Math.min(score, MAX_EVIDENCE_SCORE);
 };
 
 /** Computes the evidence score from both versions' totals, as if neither error rate had changed over time. */
 export const scoreTotals = (subject: RequestCounts, reference: RequestCounts, settings: EvidenceSettings): number => {
   const oneStep = { ...settings, stepCount: 1 };
-  const observation = { step: 0, subject, reference, referenceUpperLimit: null };
-  return computeEvidenceScore(updateEvidence(NO_EVIDENCE, observation, oneStep), oneStep);
+  return computeEvidenceScore(updateEvidence(NO_EVIDENCE, { step: 0, subject, reference }, oneStep), oneStep);
 };
 
 /**
@@ -300,14 +265,10 @@ export const findStepWithStrongestEvidence = (
 ): EvidenceStart | null => {
   const { starts, ceiling } = evidence;
   const { failures } = evidence.subject;
-  const startWithAllFailures = starts.findLast(
-    ({ testedCounts }) => failures > 0 && testedCounts.failures === failures,
-  );
-  if (startWithAllFailures !== undefined && startWithAllFailures !== starts[0]) return startWithAllFailures;
+  const withAllFailures = starts.findLast(({ testedCounts }) => failures > 0 && testedCounts.failures === failures);
+  if (withAllFailures !== undefined && withAllFailures !== starts[0]) return withAllFailures;
   const logs = against === 'ceiling' ? splitLogRatiosByStep(ceiling.subject) : starts.map((start) => start.logRatios);
-  const contributions = logs.map(
-    (startLogs, index) => getStepWeightInEvidenceScore(index, steps) * mixLikelihoodRatios(startLogs),
-  );
+  const contributions = logs.map((startLogs, index) => getStepWeight(index, steps) * mixLikelihoodRatios(startLogs));
   return starts[contributions.indexOf(Math.max(...contributions))] ?? null;
 };
 

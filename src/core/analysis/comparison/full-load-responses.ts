@@ -1,8 +1,8 @@
 // Detects a canary that stops responding at full load. An app never counts a request that hangs, and a router counts it
 // only when the client gives up. Until then, the only sign is that responses are missing.
 
-import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
-import type { MetricState, MetricVerdict, StepTraffic } from '../../../base/model/metric.ts';
+import type { MetricState, StepTraffic } from '../../../base/model/metric.ts';
+import { isDetectingHangs } from '../../../base/model/metric-spec.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -16,8 +16,10 @@ import {
   listLastCanaryScrapes,
 } from '../counting/failed-scrapes.ts';
 import { computeScrapedPodShare, listFirstPodScrapeTimes } from '../counting/step-traffic.ts';
-import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
-import { computeObservedMs, computeServiceRequestRate, countAllRequests } from '../recheck/symptom.ts';
+import { canRecheckMetric, findExplainingRecheck } from '../recheck/doubt.ts';
+import { computeObservedMs, computeServiceRequestRate, countAllRequests, UNANSWERED } from '../recheck/symptom.ts';
+import type { Check } from './check.ts';
+import { buildFailure, buildVerdict, hasReachedMaxHold } from './check.ts';
 import { type EventRate, scoreHigherRate, scorePoissonExcess, scorePoissonShortfall } from './poisson.ts';
 import { getMetricCalibration } from './verdict.ts';
 
@@ -42,8 +44,14 @@ const getLossLimits = ({ plan }: Rollout): LossLimits =>
     ? { answeredShareToRuleOut: 0.5, maxDriftFactor: 1.2 }
     : { answeredShareToRuleOut: 0.25, maxDriftFactor: 1.5 };
 
-const findLastStepTraffic = ({ stage }: Rollout, metric: MetricState): StepTraffic | undefined =>
-  hasStageFlag(stage, 'isFullLoad') && !metric.hasCounterDrop ? metric.traffic?.countsByStep.at(-1) : undefined;
+const findLastStepTraffic = ({ stage, traffic }: Rollout, metric: MetricState): StepTraffic | undefined => {
+  const isFullLoad =
+    hasStageFlag(stage, 'isFullLoad') || (hasStageFlag(stage, 'holdsStep') && traffic.desired.canary === ALL_TRAFFIC);
+  return isFullLoad && !metric.hasCounterDrop ? metric.traffic?.countsByStep.at(-1) : undefined;
+};
+
+/** Traffic drifts further during a long step at 100%, so after `scrapes` only a fall by `factor` is suspect. */
+const LATE_LOSS = { scrapes: 3, factor: 4 } as const;
 
 /**
  * Compares the canary's responses in its scrapes since the start of full load with what the last step predicts. The
@@ -84,10 +92,7 @@ const findExpectedResponses = (rollout: Rollout, metric: MetricState, lastStep: 
 
 const countCanaryTargets = (rollout: Rollout, metric: MetricState): number => {
   const namesPods = listFirstPodScrapeTimes(rollout, metric, 'canary').length > 0;
-  return Math.max(
-    1,
-    namesPods ? (rollout.observation?.canary?.ready ?? 0) : listLastCanaryScrapes(rollout, metric).size,
-  );
+  return (namesPods ? rollout.observation?.canary?.ready : listLastCanaryScrapes(rollout, metric).size) || 1;
 };
 
 /** True if the last scrape of a canary target has failed. The service's request rate would then come out too low. */
@@ -107,33 +112,37 @@ const wasWholeCanaryScrapedSince = (rollout: Rollout, metric: MetricState, since
 const MAX_UNSCRAPED_POD_SHARE = 1 / 3;
 
 /** A pod that hangs at full load may stop serving its metrics too. That is missing data, which must not pass. */
-const checkCanaryIsScraped = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
-  const { counterIntervalMs, noDataTimeoutMs } = rollout.plan.timings;
-  if (rollout.plan.metrics.some(({ name, onNoData }) => name === metric.name && onNoData === 'ignore')) return null;
+const checkCanaryIsScraped: Check = (rollout, spec, metric) => {
   const minPods = Math.max(1, MAX_UNSCRAPED_POD_SHARE * (rollout.observation?.canary?.ready ?? 0));
-  const pods = countUnscrapedCanaryPods(rollout, metric, MAX_SCRAPE_INTERVALS_APART * counterIntervalMs);
-  if (pods < minPods) return null;
+  const overdueMs = MAX_SCRAPE_INTERVALS_APART * rollout.plan.timings.counterIntervalMs;
+  const pods = countUnscrapedCanaryPods(rollout, metric, overdueMs);
+  if (pods < minPods || spec.onNoData === 'ignore') return null;
   const explanation = `the scrapes of ${formatPodCount(pods)} of the canary fail at full load`;
   if (countUnscrapedCanaryPods(rollout, metric, getLastingScrapeFailureMs(rollout)) >= minPods)
-    return { kind: 'failed', evidenceScore: null, explanation, cause: 'not-scraped' };
-  return rollout.analysis.stepExtensionMs < noDataTimeoutMs ? { kind: 'held', evidenceScore: null, explanation } : null;
+    return buildFailure('not-scraped', explanation);
+  return hasReachedMaxHold(rollout) ? null : buildVerdict('held', explanation);
 };
 
 /**
  * Asks for a recheck if whole scrapes at full load show far fewer responses than the last step. Otherwise returns null.
  */
-export const checkResponsesAtFullLoad = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
+export const checkResponsesAtFullLoad: Check = (rollout, spec, metric) => {
   const { plan, stage } = rollout;
   const lastStep = findLastStepTraffic(rollout, metric);
-  if (lastStep === undefined || stage.verifiedAt === null || !canRecheck(rollout)) return null;
-  if (lacksCanaryScrapes(rollout, metric)) return checkCanaryIsScraped(rollout, metric);
+  if (!lastStep || stage.verifiedAt === null || !isDetectingHangs(spec) || !canRecheckMetric(rollout, spec))
+    return null;
+  if (lacksCanaryScrapes(rollout, metric)) return checkCanaryIsScraped(rollout, spec, metric);
   if (!wasWholeCanaryScrapedSince(rollout, metric, stage.verifiedAt)) return null;
 
   const observedMs = computeObservedMs(metric, stage.verifiedAt, plan.timings.counterIntervalMs);
   const rate = computeServiceRequestRate(metric, stage.verifiedAt);
   const before = findExpectedResponses(rollout, metric, lastStep);
   if (before.events === 0) return null;
-  const { maxDriftFactor } = getLossLimits(rollout);
+  const isLate =
+    getNewestScrapeTime(metric) - stage.verifiedAt >
+    LATE_LOSS.scrapes * Math.max(15_000, plan.timings.counterIntervalMs);
+  const maxDriftFactor =
+    isLate && !hasStageFlag(stage, 'isFullLoad') ? LATE_LOSS.factor : getLossLimits(rollout).maxDriftFactor;
   const logOdds = scoreHigherRate(before, { events: rate * observedMs, exposure: observedMs }, maxDriftFactor);
   const dispersion = getMetricCalibration(plan.analysis, metric.name).traffic?.dispersion ?? 1;
   if (logOdds / dispersion < MIN_LOG_ODDS_TO_RECHECK) return null;
@@ -141,11 +150,6 @@ export const checkResponsesAtFullLoad = (rollout: Rollout, metric: MetricState):
   const healthyLevel = before.events / before.exposure;
   // With a level of 0, any response at weight 0 would count as a recovery.
   const degradedLevel = Math.max(rate, healthyLevel / 20);
-  return {
-    kind: 'failed',
-    evidenceScore: null,
-    cause: 'unanswered',
-    explanation: `the service answered ${formatNumber(1_000 * rate, 'requests/s')}, down from ${formatNumber(1_000 * healthyLevel, 'requests/s')}`,
-    recheckCause: { signal: 'unanswered', countKind: REQUESTS_KEY, route: null, degradedLevel, healthyLevel },
-  };
+  const explanation = `the service answered ${formatNumber(1_000 * rate, 'requests/s')}, down from ${formatNumber(1_000 * healthyLevel, 'requests/s')}`;
+  return { ...buildFailure('unanswered', explanation), recheckCause: { ...UNANSWERED, degradedLevel, healthyLevel } };
 };

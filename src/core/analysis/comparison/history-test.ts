@@ -1,19 +1,18 @@
 // A second test of the error rate, for little traffic. At a high weight, stable has too few requests to show that it
 // does not fail, but its history has enough. An incident may have begun since, so a finding is always rechecked.
 
-import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import { toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
-import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatDuration, formatRate } from '../../../base/util/format.ts';
-import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
+import { canRecheckMetric, findExplainingRecheck, getLastRecheckEnd } from '../recheck/doubt.ts';
 import { toStreamCountName } from '../recheck/symptom.ts';
+import type { Check } from './check.ts';
+import { hasReachedMaxHold } from './check.ts';
 import { countAnalysedSteps } from './comparing.ts';
-import { describePartOfStep } from './counted-requests.ts';
+import { countRequestsSinceStep, describePartOfStep } from './counted-requests.ts';
 import { addRequestCounts, computeEvidenceScore, computeFailureRatio, scoreTotals } from './evidence.ts';
-import { getCurrentDispersion } from './metric-input.ts';
 import { hasFailureRatioRisen } from './poisson.ts';
-import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';
+import { buildEvidenceSettings, getCurrentDispersion, getMetricCalibration } from './verdict.ts';
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
 /**
@@ -23,8 +22,11 @@ import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 const HISTORY_TEST = { thresholdFactor: 3, minUsualScore: 1.5 } as const;
 
 /** Returns the verdict of the comparison with stable's history if that holds or fails the canary, and otherwise null. */
-const compareWithHistory = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricVerdict | null => {
-  const { analysis, timings } = rollout.plan;
+export const checkAgainstHistory: Check = (rollout, spec, metric) => {
+  if (spec.kind !== 'counted' || spec.gate !== undefined || !canRecheckMetric(rollout, spec)) return null;
+  // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
+  if (hasStickySessions(rollout.plan.target) || findExplainingRecheck(rollout, spec.name, 'errors')) return null;
+  const { analysis } = rollout.plan;
   const calibration = getMetricCalibration(analysis, spec.name);
   const { history } = calibration;
   const [stream] = metric.streams;
@@ -44,45 +46,23 @@ const compareWithHistory = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
   if (score < analysis.holdOdds || usualScore < 1) return null;
 
   const step = rollout.record.steps.length - 1;
-  const shown = toReportedCountsByVersion(stream.total);
-  const period = step > 0 ? ' over all steps' : describePartOfStep(shown, metric.step, step);
+  // A recheck may have started the evidence again.
+  const firstStep = stream.totalsBeforeStep?.[0]?.step ?? 0;
+  const shown = countRequestsSinceStep(stream, firstStep) ?? toReportedCountsByVersion(stream.total);
+  let period = step > 0 ? ' over all steps' : describePartOfStep(shown, metric.step, step);
+  if (firstStep > 0 && getLastRecheckEnd(rollout) > 0) period = ' since the recheck';
   const rates = `${formatFailureRates(shown)}${period}. In the ${formatDuration(history.durationMs)} before the rollout, stable failed ${formatRate(past.failures, past.requests)}`;
   const explanation = `${rates}. Evidence score ${formatEvidenceScore(evidenceScore)} with that history; rollback threshold ${HISTORY_TEST.thresholdFactor * analysis.rollbackOdds}`;
   // The usual test needs no recheck, so it has until the end of the step.
-  const isStepOver =
-    rollout.phase !== 'progressing' ||
-    (rollout.record.steps.at(-1)?.heldMs ?? 0) >= (rollout.record.steps.at(-1)?.intervalMs ?? 0);
-  if (
-    isStepOver &&
-    score >= analysis.rollbackOdds &&
-    usualScore >= HISTORY_TEST.minUsualScore &&
-    subject.failures >= analysis.minFailures
-  ) {
+  const { heldMs = 0, intervalMs = 0 } = rollout.record.steps.at(-1) ?? {};
+  const isStepOver = rollout.phase !== 'progressing' || heldMs >= intervalMs;
+  const isConclusive = score >= analysis.rollbackOdds && usualScore >= HISTORY_TEST.minUsualScore;
+  if (isStepOver && isConclusive && subject.failures >= analysis.minFailures) {
     // If the new version is not the cause, the whole service fails as often as the canary has.
     const levels = { degradedLevel: computeFailureRatio(subject), healthyLevel: computeFailureRatio(stable) };
     const recheckCause = { signal: 'errors', countKind: toStreamCountName(0), route: null, ...levels } as const;
     return { kind: 'failed', evidenceScore, explanation, recheckCause };
   }
-  if (rollout.analysis.stepExtensionMs >= timings.noDataTimeoutMs) return null;
-  return {
-    kind: 'held',
-    evidenceScore,
-    explanation: `${explanation}. The weight is held until the evidence is conclusive and the step is over`,
-  };
-};
-
-/** Adds the comparison with stable's history to the verdict on an error rate. It can only make the verdict worse. */
-export const applyHistoryTest = (
-  rollout: Rollout,
-  spec: EvidenceSpec,
-  metric: MetricState,
-  verdict: MetricVerdict,
-): MetricVerdict => {
-  const canBeConfirmed = canRecheck(rollout) && spec.provider === undefined && !spec.dryRun;
-  if (spec.kind !== 'counted' || verdict.kind === 'failed' || !canBeConfirmed) return verdict;
-  // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
-  if (hasStickySessions(rollout.plan.target)) return verdict;
-  if (findExplainingRecheck(rollout, spec.name, 'errors') !== undefined) return verdict;
-  const historyVerdict = compareWithHistory(rollout, spec, metric);
-  return historyVerdict === null || historyVerdict.kind === verdict.kind ? verdict : historyVerdict;
+  const holdText = `${explanation}. The weight is held until the evidence is conclusive and the step is over`;
+  return hasReachedMaxHold(rollout) ? null : { kind: 'held', evidenceScore, explanation: holdText };
 };

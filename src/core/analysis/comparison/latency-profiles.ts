@@ -3,7 +3,6 @@
 
 import {
   LATENCY_SUM_KEY,
-  parseCountKey,
   REQUESTS_KEY,
   toCountKey,
   toSlowCountKey,
@@ -15,11 +14,13 @@ import {
   getRouteCount,
   listCountedBounds,
   listCountedRoutes,
+  mergeRoutes,
   type RouteCounts,
   scaleRouteCounts,
   sumOverRoutes,
 } from '../../../base/model/readings.ts';
 import type { PodPeriod } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { ReadingPair } from '../counting/alignment.ts';
 
@@ -63,17 +64,11 @@ const decaySettledProfile = (settled: RouteCounts, elapsedMs: Ms): RouteCounts =
 
 const NO_PROFILES: LatencyProfiles = { decayedCounts: {}, updatedAt: 0, allCounts: {}, settledCounts: {} };
 
-interface LatencyMoments {
-  readonly sum: number;
-  readonly sumOfMidpoints: number;
-  readonly sumOfSquares: number;
-}
-
 /**
  * Estimates the latency spread by placing each request in the middle of its histogram bucket. Without `_sum`, the mean
  * is estimated in the same way.
  */
-const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMoments => {
+const estimateLatencyMoments = (counts: RouteCounts, route: string) => {
   const bounds = listCountedBounds(counts).filter((bound) => toCountKey(toSlowCountKey(bound), route) in counts);
   if (bounds.length === 0)
     return { sum: getRouteCount(counts, LATENCY_SUM_KEY, route), sumOfMidpoints: 0, sumOfSquares: 0 };
@@ -83,18 +78,14 @@ const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMome
   ];
   let [sumOfMidpoints, squares] = [0, 0];
   for (const [index, bound] of bounds.entries()) {
-    const [requests, middle] = [
-      Math.max(0, (requestsAbove[index] ?? 0) - (requestsAbove[index + 1] ?? 0)),
-      ((bounds[index - 1] ?? 0) + bound) / 2,
-    ];
+    const requests = Math.max(0, (requestsAbove[index] ?? 0) - (requestsAbove[index + 1] ?? 0));
+    const middle = ((bounds[index - 1] ?? 0) + bound) / 2;
     [sumOfMidpoints, squares] = [sumOfMidpoints + requests * middle, squares + requests * middle ** 2];
   }
   const [overflowRequests, sum] = [requestsAbove.at(-1) ?? 0, counts[toCountKey(LATENCY_SUM_KEY, route)]];
   // The last bucket has no upper bound, so its requests are assigned the remainder of the latency sum.
-  const overflowLatency = Math.max(
-    2 * (bounds.at(-1) ?? 0),
-    overflowRequests > 0 ? ((sum ?? 0) - sumOfMidpoints) / overflowRequests : 0,
-  );
+  const remainder = overflowRequests > 0 ? ((sum ?? 0) - sumOfMidpoints) / overflowRequests : 0;
+  const overflowLatency = Math.max(2 * (bounds.at(-1) ?? 0), remainder);
   sumOfMidpoints += overflowRequests * overflowLatency;
   return {
     sum: sum ?? sumOfMidpoints,
@@ -117,9 +108,6 @@ const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCoun
   };
 };
 
-const mergeCountsOfAllRoutes = (counts: RouteCounts): RouteCounts =>
-  addRouteCounts(Object.entries(counts).map(([key, count]) => ({ [toCountKey(parseCountKey(key)[0], '')]: count })));
-
 /**
  * Builds both versions' latency sums, route by route. A route that only one version has is ignored. If that affects
  * most requests, the routes are assumed to be renamed, and are merged and compared as one.
@@ -128,36 +116,28 @@ const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts,
   const findReferenceCounts = (route: string): RouteCounts | undefined =>
     [reference, history].find((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= MIN_ROUTE_REQUESTS);
   const routes = listCountedRoutes(subject).filter((route) => findReferenceCounts(route) !== undefined);
-  const comparableRequests = routes.reduce((sum, route) => sum + getRouteCount(subject, REQUESTS_KEY, route), 0);
+  const comparableRequests = sumBy(routes, (route) => getRouteCount(subject, REQUESTS_KEY, route));
   const areRenamed =
     2 * comparableRequests < sumOverRoutes(subject, REQUESTS_KEY) &&
     sumOverRoutes(subject, REQUESTS_KEY) >= MIN_ROUTE_REQUESTS;
   if (areRenamed && listCountedRoutes(subject).some((route) => route !== ''))
-    return buildPairedLatencyProfile(
-      mergeCountsOfAllRoutes(subject),
-      mergeCountsOfAllRoutes(reference),
-      mergeCountsOfAllRoutes(history),
-    );
-  return addRouteCounts(
-    routes.flatMap((route) => {
-      const source = findReferenceCounts(route) ?? {};
-      const [subjectRequests, referenceRequests] = [
-        getRouteCount(subject, REQUESTS_KEY, route),
-        getRouteCount(source, REQUESTS_KEY, route),
-      ];
-      const scaledEntries = Object.entries(
-        scaleRouteCounts(buildRouteLatencyProfile(source, route), subjectRequests / referenceRequests),
-      );
-      return [
-        {
-          [toCountKey(REQUESTS_KEY, route)]: subjectRequests,
-          [toCountKey(REFERENCE_VARIANCE_WEIGHT_KEY, route)]: subjectRequests ** 2 / referenceRequests,
-        },
-        buildRouteLatencyProfile(subject, route),
-        Object.fromEntries(scaledEntries.map(([key, count]) => [toReferenceVersionCountKey(key), count])),
-      ];
-    }),
-  );
+    return buildPairedLatencyProfile(mergeRoutes([subject]), mergeRoutes([reference]), mergeRoutes([history]));
+  const profiles: RouteCounts[] = [];
+  for (const route of routes) {
+    const source = findReferenceCounts(route) ?? {};
+    const requests = getRouteCount(subject, REQUESTS_KEY, route);
+    const scale = requests / getRouteCount(source, REQUESTS_KEY, route);
+    const sizes = {
+      [toCountKey(REQUESTS_KEY, route)]: requests,
+      [toCountKey(REFERENCE_VARIANCE_WEIGHT_KEY, route)]: requests * scale,
+    };
+    const scaled = Object.entries(buildRouteLatencyProfile(source, route)).map(([key, count]) => [
+      toReferenceVersionCountKey(key),
+      count * scale,
+    ]);
+    profiles.push(sizes, buildRouteLatencyProfile(subject, route), Object.fromEntries(scaled));
+  }
+  return addRouteCounts(profiles);
 };
 
 /**
@@ -189,10 +169,7 @@ export const updateLatencyProfiles = (
  * Returns a function that measures a scrape's latency against the other version's, route by route. `history` is used
  * for a route with too few recent requests. Returns null if the other version has had too few requests at all.
  */
-export const createLatencyRater = (
-  recent: RouteCounts,
-  history: RouteCounts,
-): ((counts: RouteCounts) => Pick<PodPeriod, 'extraLatency' | 'relativeLatency'>) | null => {
+export const createLatencyRater = (recent: RouteCounts, history: RouteCounts) => {
   const sumLatency = (counts: RouteCounts, route: string): number =>
     counts[toCountKey(LATENCY_SUM_KEY, route)] ?? estimateLatencyMoments(counts, route).sum;
   const findMean = (sources: readonly RouteCounts[], route: string): number | null => {
@@ -200,9 +177,9 @@ export const createLatencyRater = (
     const mean = counts === undefined ? 0 : sumLatency(counts, route) / getRouteCount(counts, REQUESTS_KEY, route);
     return mean > 0 ? mean : null;
   };
-  const overallMean = findMean([recent, history].map(mergeCountsOfAllRoutes), '');
+  const overallMean = findMean([mergeRoutes([recent]), mergeRoutes([history])], '');
   if (overallMean === null) return null;
-  return (counts) => {
+  return (counts: RouteCounts): Pick<PodPeriod, 'extraLatency' | 'relativeLatency'> => {
     let [latency, expectedLatency, relativeLatency] = [0, 0, 0];
     for (const route of listCountedRoutes(counts)) {
       const mean = findMean([recent, history], route) ?? overallMean;
@@ -253,6 +230,6 @@ export const computeMeanLatencyScore = ({ meanLatencyLogEvidence = {} }: Latency
   const logs = Object.values(meanLatencyLogEvidence);
   if (logs.length === 0) return 1;
   const toScore = (log: number): number => Math.exp(Math.min(MAX_LOG_ODDS, log));
-  const allRoutesScore = toScore(logs.reduce((sum, log) => sum + log, 0));
-  return (allRoutesScore + logs.reduce((sum, log) => sum + toScore(log), 0) / logs.length) / 2;
+  const allRoutesScore = toScore(sumBy(logs, (log) => log));
+  return (allRoutesScore + sumBy(logs, (log) => toScore(log)) / logs.length) / 2;
 };

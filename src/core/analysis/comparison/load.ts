@@ -1,6 +1,6 @@
 // Compares both versions' responses to the generated requests of `load`, with the same sequential test as for metrics.
 
-import type { Evidence, RequestCounts } from '../../../base/model/evidence.ts';
+import type { CountsByVersion, RequestCounts } from '../../../base/model/evidence.ts';
 import {
   formatLoadRequest,
   LOAD_ROUND_MS,
@@ -15,14 +15,15 @@ import {
 } from '../../../base/model/load.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
 import { formatCount, formatDuration, formatNumber } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import {
-  addRequestCounts,
+  buildSimpleSettings,
   computeEvidenceScore,
   type EvidenceSettings,
   NO_EVIDENCE,
+  sumRequestCounts,
   updateEvidence,
-  ZERO_COUNTS,
 } from './evidence.ts';
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
@@ -57,13 +58,8 @@ const MAX_STEP_TESTS = 4;
  */
 const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
 
-const buildLoadTestSettings = (signal: LoadSignal, dispersion = 1): EvidenceSettings => ({
-  stepCount: MAX_STEP_TESTS,
-  tolerance: SIGNAL_TESTS[signal].tolerance,
-  dispersion,
-  ceiling: null,
-  floor: null,
-});
+const buildLoadTestSettings = (signal: LoadSignal, dispersion = 1): EvidenceSettings =>
+  buildSimpleSettings(SIGNAL_TESTS[signal].tolerance, dispersion, MAX_STEP_TESTS);
 
 const INITIAL_REQUEST_STATE: RequestState = {
   errors: NO_EVIDENCE,
@@ -125,26 +121,6 @@ export interface LoadAnalysisOptions {
   readonly step: number;
 }
 
-const addLoadResultsToEvidence = (
-  evidence: Evidence,
-  signal: LoadSignal,
-  { step }: LoadAnalysisOptions,
-  results: readonly LoadRequestResult[],
-  isFailure: (result: LoadRequestResult) => boolean,
-): Evidence => {
-  const countResults = (version: VersionRole): RequestCounts => {
-    const versionResults = results.filter((result) => result.version === version);
-    return { requests: versionResults.length, failures: versionResults.filter(isFailure).length };
-  };
-  const [subject, reference] = [countResults('canary'), countResults('stable')];
-  const dispersion = Math.max(1, (subject.failures + reference.failures) / SIGNAL_TESTS[signal].perRound);
-  return updateEvidence(
-    evidence,
-    { step: step + 1, subject, reference, referenceUpperLimit: null },
-    buildLoadTestSettings(signal, dispersion),
-  );
-};
-
 /**
  * Adds one round of responses to the evidence for one generated request. Both versions are tested against the same
  * latency and size limits, so variation that stable also shows is not evidence against the canary.
@@ -159,42 +135,32 @@ const updateLoadRequestState = (
   const isFailure = (result: LoadRequestResult): boolean => describeFailure(result) !== null;
   const successes = results.filter((result) => !isFailure(result));
   const stableSuccesses = successes.filter(({ version }) => version === 'stable');
-  const state = {
-    ...before,
-    stableLatencies: [...before.stableLatencies, ...stableSuccesses.map(({ latencyMs }) => latencyMs)].slice(
-      -MEDIAN_SAMPLE_SIZE,
-    ),
-    stableSizes: [...before.stableSizes, ...stableSuccesses.map(getResponseBytes)].slice(-MEDIAN_SAMPLE_SIZE),
+  const stableLatencies = [...before.stableLatencies, ...stableSuccesses.map(({ latencyMs }) => latencyMs)];
+  const stableSizes = [...before.stableSizes, ...stableSuccesses.map(getResponseBytes)].slice(-MEDIAN_SAMPLE_SIZE);
+  const state = { ...before, stableLatencies: stableLatencies.slice(-MEDIAN_SAMPLE_SIZE), stableSizes };
+  const addEvidence = (signal: LoadSignal, tested: typeof results, isBad: typeof isFailure): void => {
+    const count = (version: VersionRole): RequestCounts => {
+      const own = tested.filter((result) => result.version === version);
+      return { requests: own.length, failures: own.filter(isBad).length };
+    };
+    const observation = { step: options.step + 1, subject: count('canary'), reference: count('stable') };
+    const dispersion = Math.max(1, tested.filter(isBad).length / SIGNAL_TESTS[signal].perRound);
+    state[signal] = updateEvidence(state[signal], observation, buildLoadTestSettings(signal, dispersion));
   };
-  state.errors = addLoadResultsToEvidence(state.errors, 'errors', options, results, isFailure);
 
+  addEvidence('errors', results, isFailure);
   const maxLatencyMs = computeSlowResponseLimit(request, state);
-  if (maxLatencyMs !== null) {
-    // A new pod is slow until its caches and its JIT compiler are warm.
-    const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.minRounds * LOAD_ROUND_MS) / 2);
-    const isTooSlow = ({ latencyMs }: LoadRequestResult): boolean => latencyMs > maxLatencyMs;
-    state.latency = addLoadResultsToEvidence(state.latency, 'latency', options, warmSuccesses, isTooSlow);
-  }
-
+  // A new pod is slow until its caches and its JIT compiler are warm.
+  const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.minRounds * LOAD_ROUND_MS) / 2);
+  if (maxLatencyMs !== null) addEvidence('latency', warmSuccesses, ({ latencyMs }) => latencyMs > maxLatencyMs);
   const minBytes = computeMinBodySize(request, state);
-  if (minBytes !== null) {
-    const isTooSmall = (result: LoadRequestResult): boolean => getResponseBytes(result) < minBytes;
-    state.size = addLoadResultsToEvidence(state.size, 'size', options, successes, isTooSmall);
-  }
-
+  if (minBytes !== null) addEvidence('size', successes, (result) => getResponseBytes(result) < minBytes);
   const lastCanaryFailure = results.findLast((result) => result.version === 'canary' && isFailure(result));
   if (lastCanaryFailure !== undefined) state.lastError = describeFailure(lastCanaryFailure);
   return state;
 };
 
-interface SignalScore {
-  readonly requestIndex: number;
-  readonly signal: LoadSignal;
-  readonly evidence: Evidence;
-  readonly evidenceScore: number;
-}
-
-const computeLoadTestEvidenceScores = (requests: readonly RequestState[]): readonly SignalScore[] =>
+const computeLoadTestEvidenceScores = (requests: readonly RequestState[]) =>
   requests.flatMap((state, requestIndex) =>
     LOAD_SIGNALS.map((signal) => ({
       requestIndex,
@@ -227,7 +193,7 @@ const findLoadTestFailure = (
       ? { ...score, evidenceScore: Math.min(1, score.evidenceScore) }
       : score,
   );
-  const odds = scores.reduce((sum, score) => sum + score.evidenceScore, 0) / scores.length;
+  const odds = sumBy(scores, (score) => score.evidenceScore) / scores.length;
   const [worst] = scores.toSorted((a, b) => b.evidenceScore - a.evidenceScore);
   const [request, state] = [load.requests[worst?.requestIndex ?? 0], requests[worst?.requestIndex ?? 0]];
   if (odds < analysis.rollbackOdds || worst === undefined || request === undefined || state === undefined) return null;
@@ -273,10 +239,7 @@ export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options
 };
 
 /** Sums one signal's counts over all generated requests of the plan, for each version. */
-export const sumLoadCounts = (
-  { requests }: LoadState,
-  signal: LoadSignal,
-): Readonly<Record<VersionRole, RequestCounts>> => ({
-  canary: requests.reduce((sum, request) => addRequestCounts(sum, request[signal].subject), ZERO_COUNTS),
-  stable: requests.reduce((sum, request) => addRequestCounts(sum, request[signal].reference), ZERO_COUNTS),
+export const sumLoadCounts = ({ requests }: LoadState, signal: LoadSignal): CountsByVersion => ({
+  canary: sumRequestCounts(requests.map((request) => request[signal].subject)),
+  stable: sumRequestCounts(requests.map((request) => request[signal].reference)),
 });

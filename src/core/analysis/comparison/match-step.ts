@@ -1,6 +1,7 @@
-import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
-import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import { buildVerdict } from './check.ts';
 import { computeFailureRatio } from './evidence.ts';
 import { formatFailureRates } from './verdict-text.ts';
 
@@ -16,16 +17,7 @@ const areMostMatchedUsersFailing = (headerRouting: RequestCounts, others: Reques
   computeFailureRatio(headerRouting) >= 0.5 &&
   computeFailureRatio(others) < computeFailureRatio(headerRouting) / 2;
 
-const NOT_ANALYSED_VERDICT: MetricVerdict = {
-  kind: 'ignored',
-  evidenceScore: null,
-  explanation: 'not analysed, because a cohort is not a random sample of users',
-};
-
-const resetPendingMatchCounts = (stream: EvidenceStream): EvidenceStream => ({
-  ...stream,
-  pending: { stable: null, canary: null },
-});
+const NOT_ANALYSED_TEXT = 'not analysed, because a cohort is not a random sample of users';
 
 /**
  * Analyses a metric while the canary serves an A/B test's cohort. A cohort behaves differently from other users
@@ -33,14 +25,12 @@ const resetPendingMatchCounts = (stream: EvidenceStream): EvidenceStream => ({
  */
 export const analyseMatchStep = (spec: MetricSpec | undefined, metric: MetricState): MetricState => {
   const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
-  if (spec?.kind !== 'counted' || canary === null || stable === null)
-    return { ...metric, verdict: NOT_ANALYSED_VERDICT };
-  if (!areMostMatchedUsersFailing(canary, stable))
-    return {
-      ...metric,
-      verdict: NOT_ANALYSED_VERDICT,
-      streams: canary.requests < REQUESTS_PER_BLOCK ? metric.streams : metric.streams.map(resetPendingMatchCounts),
-    };
+  const ignored = { ...metric, verdict: buildVerdict('ignored', NOT_ANALYSED_TEXT) };
+  if (spec?.kind !== 'counted' || canary === null || stable === null) return ignored;
+  if (!areMostMatchedUsersFailing(canary, stable)) {
+    const streams = metric.streams.map((stream) => ({ ...stream, pending: { stable: null, canary: null } }));
+    return canary.requests < REQUESTS_PER_BLOCK ? ignored : { ...ignored, streams };
+  }
   const explanation = `${formatFailureRates({ canary, stable })} in the latest requests. The canary fails for most of the cohort`;
   return { ...metric, verdict: { kind: 'failed', evidenceScore: null, explanation } };
 };

@@ -4,6 +4,7 @@ import { LATENCY_SUM_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts
 import type { LatencySpec } from '../../../base/model/metric-spec.ts';
 import { getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import { formatCount, formatNumber, quoteRouteLabel } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import type { AnalysisContext, ScoredMetric } from './scored-metric.ts';
 import {
@@ -77,7 +78,7 @@ const findSlowRoute = (routes: readonly RouteLatency[]): RouteLatency | null => 
   const [slowest, ...others] = routes.toSorted((a, b) => computeSlowdownFactor(b) - computeSlowdownFactor(a));
   if (slowest === undefined || slowest.route === '' || others.length === 0) return null;
   const minFactor = RELEVANT_SLOWDOWN.gross * Math.max(1, ...others.map(computeSlowdownFactor));
-  const addedByOthers = others.reduce((sum, route) => sum + computeAddedLatency(route), 0);
+  const addedByOthers = sumBy(others, (route) => computeAddedLatency(route));
   return computeSlowdownFactor(slowest) >= minFactor && computeAddedLatency(slowest) > addedByOthers ? slowest : null;
 };
 

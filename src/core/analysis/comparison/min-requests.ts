@@ -2,34 +2,18 @@
 
 import type { Evidence, UserCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { PlannedAnalysis } from '../../../base/model/plan.ts';
-import { toReportedCounts } from '../../../base/model/reported-counts.ts';
-import { formatCount, formatDuration, formatRate, formatVersionName } from '../../../base/util/format.ts';
-import type { VersionRole } from '../../../base/util/units.ts';
+import { formatCount, formatDuration, formatVersionName } from '../../../base/util/format.ts';
+import { buildVerdict } from './check.ts';
+import type { AnalysisContext } from './scored-metric.ts';
 
 interface RequestCountInput {
-  readonly spec: Pick<MetricSpec, 'kind'>;
   readonly state: Pick<MetricState, 'step' | 'streams' | 'assumedScrapes'>;
   readonly evidence: Evidence;
   readonly hasLowTraffic?: boolean;
 }
 
-interface StepContext {
-  readonly analysis: PlannedAnalysis;
-  readonly versionUnderTest: VersionRole;
-  readonly step?: number;
-  readonly isLastStep: boolean;
-}
-
 const formatProbesNote = ({ assumedProbes }: UserCounts): string =>
   assumedProbes?.requests ? ', not counting possible probes' : '';
-
-const buildPendingVerdict = (explanation: string): MetricVerdict => ({
-  kind: 'pending',
-  evidenceScore: null,
-  explanation,
-});
 
 /**
  * Describes the shortage if a step has fewer than `min-requests` requests that could be compared with the other
@@ -37,7 +21,7 @@ const buildPendingVerdict = (explanation: string): MetricVerdict => ({
  */
 const describeMissingStepRequests = (
   { state, evidence }: RequestCountInput,
-  { versionUnderTest, analysis, step }: StepContext,
+  { versionUnderTest, analysis, step }: AnalysisContext,
 ): string | null => {
   const { minRequests, ignoreFirstMs } = analysis;
   const reference = formatVersionName(versionUnderTest === 'canary' ? 'stable' : 'canary');
@@ -57,14 +41,9 @@ const describeMissingStepRequests = (
   return `${countText} of the ${formatCount(stepRequests)} requests that ${formatVersionName(versionUnderTest)} had in this step could be compared with ${reference} yet`;
 };
 
-/**
- * A canary whose failure ratio is this high does not pass, even if there are too few requests to justify a rollback.
- */
-const TOTAL_FAILURE_RATIO = 0.9;
-
 const describeMissingRolloutRequests = (
-  { spec, state, evidence }: RequestCountInput,
-  { analysis: { minRequests } }: StepContext,
+  { state, evidence }: RequestCountInput,
+  { analysis: { minRequests } }: AnalysisContext,
 ): string | null => {
   const { subject, reference } = evidence;
   const users = state.streams[0]?.total.canary ?? subject;
@@ -75,22 +54,17 @@ const describeMissingRolloutRequests = (
     return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
   if (comparedRequests < minRequests || reference.requests === 0)
     return `only ${formatCount(comparedRequests)} canary requests could be compared with stable in the whole rollout${formatProbesNote(users)}, and the analysis needs ${formatCount(minRequests)}`;
-  const failsAll =
-    subject.failures >= TOTAL_FAILURE_RATIO * comparedRequests && 2 * reference.failures < reference.requests;
-  const { failures, requests } = toReportedCounts(users);
-  return spec.kind === 'counted' && failsAll
-    ? `canary ${formatRate(failures, requests)}, but stable had too few requests for a comparison`
-    : null;
+  return null;
 };
 
 /** Returns the verdict for a step without enough requests, or null if it has enough. */
-export const checkMinRequests = (input: RequestCountInput, step: StepContext): MetricVerdict | null => {
+export const checkMinRequests = (input: RequestCountInput, step: AnalysisContext): MetricVerdict | null => {
   const stepShortage = describeMissingStepRequests(input, step);
   if (stepShortage === null) return null;
-  if (input.hasLowTraffic !== true) return buildPendingVerdict(stepShortage);
+  if (input.hasLowTraffic !== true) return buildVerdict('pending', stepShortage);
   if (step.isLastStep) {
     const rolloutShortage = describeMissingRolloutRequests(input, step);
-    return rolloutShortage === null ? null : buildPendingVerdict(rolloutShortage);
+    return rolloutShortage === null ? null : buildVerdict('pending', rolloutShortage);
   }
   const stepRequests = formatCount(input.state.step.canary.requests);
   const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(step.analysis.minRequests)}`;

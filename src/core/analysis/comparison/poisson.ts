@@ -21,6 +21,11 @@ export interface EventRate {
   readonly exposure: number;
 }
 
+export const toFailureRate = (counts: RequestCounts): EventRate => ({
+  events: counts.failures,
+  exposure: counts.requests,
+});
+
 /**
  * Returns the log-likelihood ratio that the first rate is more than `tolerance` times the second, or 0 if it is not.
  * Both rates are estimates, so the test compares how their events are split.
@@ -38,11 +43,7 @@ export const scoreHigherRate = (subject: EventRate, reference: EventRate, tolera
 
 /** True if there is a sign, not yet a proof, that a failure ratio is higher than it was. */
 export const hasFailureRatioRisen = (now: RequestCounts, before: RequestCounts): boolean =>
-  scoreHigherRate(
-    { events: now.failures, exposure: now.requests },
-    { events: before.failures, exposure: before.requests },
-    1,
-  ) >= Math.log(10);
+  scoreHigherRate(toFailureRate(now), toFailureRate(before), 1) >= Math.log(10);
 
 /** A rate has changed if it is `factor` times another, and chance is ruled out by a log-likelihood ratio of `logOdds`. */
 export const CLEAR_CHANGE = { factor: 3, logOdds: Math.log(10_000) } as const;

@@ -1,6 +1,6 @@
 // Records both versions' responses by step, route and status, and computes the evidence for any subset of them.
 
-import type { Evidence, RequestCounts } from '../../../base/model/evidence.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { StepResponses } from '../../../base/model/metric.ts';
 import { addRouteCounts, type RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -17,7 +17,7 @@ export const addStepResponses = (
   pairs: readonly ReadingPair[],
 ): readonly StepResponses[] => {
   let steps = before;
-  for (const { stepIndex, subject, worstCaseReference: reference, totalReferenceRequests } of pairs) {
+  for (const { stepIndex, subject, reference, totalReferenceRequests } of pairs) {
     const weight = (plan.steps[stepIndex]?.weight ?? 0) / ALL_TRAFFIC;
     if (reference === null || weight === 1) continue;
     const existing = steps.find((entry) => entry.stepIndex === stepIndex);
@@ -46,21 +46,15 @@ export interface ResponseComparison {
 export const compareResponseCounts = (
   steps: readonly StepResponses[],
   selectCounts: (counts: RouteCounts) => RequestCounts,
-  { dispersion, tolerance }: Pick<EvidenceSettings, 'dispersion' | 'tolerance'>,
+  settings: EvidenceSettings,
 ): ResponseComparison => {
-  const settings: EvidenceSettings = { stepCount: 1, tolerance, dispersion, ceiling: null, floor: null };
-  const evidence = steps.reduce<Evidence>(
-    (accumulated, { canary, stable }) =>
-      updateEvidence(
-        accumulated,
-        { step: 0, subject: selectCounts(canary), reference: selectCounts(stable), referenceUpperLimit: null },
-        settings,
-      ),
-    NO_EVIDENCE,
-  );
-  return {
-    evidenceScore: computeEvidenceScore(evidence, settings),
-    canary: evidence.subject,
-    stable: evidence.reference,
-  };
+  let evidence = NO_EVIDENCE;
+  for (const { canary, stable } of steps)
+    evidence = updateEvidence(
+      evidence,
+      { step: 0, subject: selectCounts(canary), reference: selectCounts(stable) },
+      settings,
+    );
+  const { subject: canary, reference: stable } = evidence;
+  return { evidenceScore: computeEvidenceScore(evidence, settings), canary, stable };
 };

@@ -2,13 +2,18 @@
 
 import { FAILED_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
-import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
+import type { MetricState, MetricVerdict, StepResponses } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { quoteRouteLabel } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { selectCountedResponses } from './counted-requests.ts';
-import { addRequestCounts, MAX_EVIDENCE_SCORE } from './evidence.ts';
+import { addRequestCounts, buildSimpleSettings, MAX_EVIDENCE_SCORE, ZERO_COUNTS } from './evidence.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
+import { getCurrentDispersion } from './verdict.ts';
 import { formatFailureRates } from './verdict-text.ts';
 
 /** A route may fail this many times as often on the canary as on stable. */
@@ -43,12 +48,10 @@ const countRouteRequests = (counts: RouteCounts, route: string): RequestCounts =
 });
 
 /** Formats a route's error rates, such as "on `/cart`: canary 90% (9/10), stable 0% (0/190)". */
-export const formatRouteErrorRates = (counts: MetricState['counts'], route: string): string =>
+const formatRouteErrorRates = (counts: MetricState['counts'], route: string): string =>
   `on ${quoteRouteLabel(route)}: ${formatFailureRates(selectCountedResponses(counts, (each) => countRouteRequests(each, route)))}`;
 
-export interface RouteComparison extends ResponseComparison {
-  readonly route: string;
-}
+type RouteComparison = ResponseComparison & { readonly route: string };
 
 /**
  * Finds the route with the most evidence of a regression. Its score is divided by the number of routes, to correct for
@@ -58,10 +61,10 @@ export const findWorstRoute = (steps: readonly StepResponses[], dispersion: numb
   const routes = listCountedRoutes(addRouteCounts(steps.map(({ canary }) => canary)));
   const comparisons = routes.map((route) => {
     const selectCounts = (counts: RouteCounts): RequestCounts => countRouteRequests(counts, route);
-    const comparison = compareResponseCounts(steps, selectCounts, { dispersion, tolerance: ROUTE_TOLERANCE });
-    const brokenLogOdds = steps.reduce(
-      (sum, { canary, stable }) => sum + scoreBrokenRoute(selectCounts(canary), selectCounts(stable)) / dispersion,
-      0,
+    const comparison = compareResponseCounts(steps, selectCounts, buildSimpleSettings(ROUTE_TOLERANCE, dispersion));
+    const brokenLogOdds = sumBy(
+      steps,
+      ({ canary, stable }) => scoreBrokenRoute(selectCounts(canary), selectCounts(stable)) / dispersion,
     );
     const brokenOdds = Math.min(MAX_EVIDENCE_SCORE, Math.exp(brokenLogOdds));
     return { ...comparison, evidenceScore: (comparison.evidenceScore + brokenOdds) / 2, route };
@@ -85,4 +88,23 @@ export const findRouteErrorEvidence = (
     explanation: `error rate ${formatRouteErrorRates(counts, worst.route)}`,
     symptom: { signal: 'errors', countKind: FAILED_KEY, route: worst.route },
   };
+};
+
+/**
+ * Adds the route with the most evidence of a regression to a failed error rate. The route must have at most half of the
+ * canary's requests, and at least three times its overall error rate.
+ */
+export const withWorstRoute = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  metric: MetricState,
+  verdict: MetricVerdict,
+): MetricVerdict => {
+  if (verdict.kind !== 'failed' || verdict.cause || !isPresetCheckEnabled(spec.signals, 'per-route')) return verdict;
+  const worst = findWorstRoute(metric.responsesByStep ?? [], getCurrentDispersion(rollout, metric));
+  const all = metric.streams[0]?.evidence.subject ?? ZERO_COUNTS;
+  if (worst === null || worst.canary.failures <= 1 || 2 * worst.canary.requests > all.requests) return verdict;
+  if (worst.canary.failures * all.requests < 3 * all.failures * worst.canary.requests) return verdict;
+  const explanation = `${verdict.explanation}. Error rate ${formatRouteErrorRates(metric.counts, worst.route)}`;
+  return { ...verdict, explanation, namesRoute: true };
 };

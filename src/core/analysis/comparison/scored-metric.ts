@@ -2,16 +2,15 @@
 
 import type { EvidenceStart, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { CountedSpec, LatencySpec } from '../../../base/model/metric-spec.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Symptom, SymptomLevel } from '../../../base/model/recheck.ts';
+import type { WarmUp } from '../../../base/model/warm-up.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import type { EvidenceSettings } from './evidence.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
 import type { SlowdownState } from './slowdown.ts';
-
-export type EvidenceSpec = CountedSpec | LatencySpec;
 
 /** What the latency of the newest pods means for a slowdown. */
 export interface NewPodAssessment {
@@ -37,6 +36,7 @@ export interface MetricInput {
   /** For each route that the canary repairs, the share of its requests that only stable fails. */
   readonly repairedShares?: ReadonlyMap<string, number>;
   readonly newPods?: NewPodAssessment;
+  readonly warmUp?: WarmUp;
   readonly assessSymptom?: (symptom: Symptom) => SymptomAssessment;
 }
 
@@ -106,5 +106,3 @@ export interface ScoredMetric extends MetricInput {
    */
   readonly slowdown: SlowdownState | null;
 }
-
-// --- Text fragments ---------------------------------------------------------------

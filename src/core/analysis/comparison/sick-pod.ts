@@ -3,12 +3,13 @@
 import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
 import type { EvidenceStream, SickPod } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { addRouteCounts, type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { PodInterval } from '../service/history.ts';
 import { findSickPod } from '../service/sick-pods.ts';
-import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
+import { getMetricCalibration } from './verdict.ts';
 
 /** A pod that fails is no standard for latency either, because a failure is often faster than the real work. */
 const findSickStablePod = (

@@ -11,6 +11,8 @@ import {
   type RouteCounts,
   sumOverRoutes,
 } from '../../../base/model/readings.ts';
+import type { WarmUp } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { computeKlDivergence } from './evidence.ts';
 import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEYS } from './latency-profiles.ts';
 import { scorePoissonExcess } from './poisson.ts';
@@ -65,7 +67,6 @@ export const hasOnlyMeanLatency = (spec: MetricSpec, { streams }: Pick<MetricSta
   spec.kind === 'latency' && streams[0]?.latencyBound === null;
 
 interface SlowdownThreshold {
-  readonly minFactor: number;
   /** The minimum latency increase, in the histogram's unit. */
   readonly minIncrease: number;
   /** True if the slowdown must be statistically significant. Otherwise the point estimate decides. */
@@ -73,6 +74,7 @@ interface SlowdownThreshold {
   /** The share of the minimum increase that the lower confidence bound of a significant slowdown must reach. */
   readonly minConfirmedShare: number;
   readonly repairedShares: RepairedShares;
+  readonly routeFactors: WarmUp['routeFactors'];
   /** The time that any repaired request may take, in the histogram's unit. */
   readonly maxRepairedLatency: number;
   /** The log-likelihood ratio above which repairs no longer explain the slow requests. */
@@ -98,29 +100,23 @@ const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLaten
   const requests = getRouteCount(profile, REQUESTS_KEY, route);
   const hasBuckets = getRouteCount(profile, VARIANCE_KEYS.sum, route) > 0;
   const minSpread = hasBuckets ? MIN_RELATIVE_SPREAD : SPREAD_WITHOUT_BUCKETS;
-  const [subjectStats, referenceStats] = [(countName: string): string => countName, toReferenceVersionCountKey].map(
-    (toKey) => {
-      const getMean = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
-      return {
-        mean: getMean(LATENCY_SUM_KEY),
-        variance: Math.max(
-          getMean(VARIANCE_KEYS.squares) - getMean(VARIANCE_KEYS.sum) ** 2,
-          (minSpread * getMean(LATENCY_SUM_KEY)) ** 2,
-        ),
-      };
-    },
-  );
-  const [subjectVariance, referenceVariance] = [subjectStats?.variance ?? 0, referenceStats?.variance ?? 0];
+  const measure = (toKey: (countName: string) => string) => {
+    const getMean = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
+    const mean = getMean(LATENCY_SUM_KEY);
+    const bucketVariance = getMean(VARIANCE_KEYS.squares) - getMean(VARIANCE_KEYS.sum) ** 2;
+    return { mean, variance: Math.max(bucketVariance, (minSpread * mean) ** 2) };
+  };
+  const [tested, reference] = [measure((countName) => countName), measure(toReferenceVersionCountKey)];
   const variance =
-    Math.max(subjectVariance, referenceVariance) / requests +
-    (referenceVariance * getRouteCount(profile, REFERENCE_VARIANCE_WEIGHT_KEY, route)) / requests ** 2;
-  return { route, requests, testedMean: subjectStats?.mean ?? 0, referenceMean: referenceStats?.mean ?? 0, variance };
+    Math.max(tested.variance, reference.variance) / requests +
+    (reference.variance * getRouteCount(profile, REFERENCE_VARIANCE_WEIGHT_KEY, route)) / requests ** 2;
+  return { route, requests, testedMean: tested.mean, referenceMean: reference.mean, variance };
 };
 
 const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLatencyComparison => {
-  const requests = routes.reduce((sum, route) => sum + route.requests, 0);
+  const requests = sumBy(routes, (route) => route.requests);
   const computeWeightedMean = (getValue: (route: MeanLatencyComparison) => number): number =>
-    routes.reduce((sum, route) => sum + (route.requests / requests) * getValue(route), 0);
+    sumBy(routes, (route) => (route.requests / requests) * getValue(route));
   const variance = computeWeightedMean((route) => (route.requests / requests) * route.variance);
   return {
     route: '',
@@ -144,13 +140,17 @@ export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison 
 };
 
 /**
- * Returns the total extra latency that the pods' warm-up may explain, in the histogram's unit. It may all be on one
- * route, or in a few very slow requests.
+ * Returns the total extra latency that the pods' warm-up may explain, in the histogram's unit. It may all be in a few
+ * very slow requests.
  */
 const computeWarmUpAllowance = (profile: RouteCounts): number => {
   const allowance = getRouteCount(profile, WARM_UP_KEY, '');
   return allowance === 0 ? 0 : allowance * (compareMeanLatency(profile)?.referenceMean ?? 0);
 };
+
+/** A warm-up that was not measured on a route may add as much there as elsewhere, or multiply its latency as much. */
+export const assumeRouteFactor = (routeMean: number, overallMean: number): number =>
+  Math.max(1, routeMean / overallMean);
 
 /**
  * A request that stable failed may take a second on the canary, or this multiple of stable's mean if that is longer.
@@ -182,21 +182,20 @@ const findMeanLatencySlowdown = (
   threshold: SlowdownThreshold,
   byRoute: boolean,
 ): Slowdown | null => {
-  const { minFactor, minIncrease, needsSignificance, minConfirmedShare, repairedShares } = threshold;
+  const { minIncrease, needsSignificance, minConfirmedShare, repairedShares } = threshold;
   const hasAllowance = repairedShares.size > 0 && !hasSlowedUnrepairedRequests(profile, threshold);
   const routes = listRouteMeanLatencies(profile)
     .filter(({ route }) => (repairedShares.get(route) ?? 0) < MIN_SHARE_OF_BROKEN_ROUTE)
     .map((route) => ({ ...route, explainedIncrease: hasAllowance ? computeRepairAllowance(route, threshold) : 0 }));
-  const warmUpAllowance = computeWarmUpAllowance(profile);
-  const isSlower = ({
-    requests,
-    testedMean,
-    referenceMean,
-    variance,
-    explainedIncrease = 0,
-  }: MeanLatencyComparison): boolean => {
-    const allowedMean = referenceMean + warmUpAllowance / requests;
-    const minDifference = Math.max(minIncrease, (minFactor - 1) * allowedMean);
+  const allRoutes = combineRouteLatencies(routes);
+  const warmUpPerRequest = computeWarmUpAllowance(profile) / allRoutes.requests;
+  const routeFactors = new Map([...Object.entries(threshold.routeFactors ?? {}), ['', 1]]);
+  const isSlower = (comparison: MeanLatencyComparison): boolean => {
+    const { route, requests, testedMean, referenceMean, variance, explainedIncrease = 0 } = comparison;
+    const allowedMean =
+      referenceMean +
+      warmUpPerRequest * (routeFactors.get(route) ?? assumeRouteFactor(referenceMean, allRoutes.referenceMean));
+    const minDifference = Math.max(minIncrease, (RELEVANT_SLOWDOWN.factor - 1) * allowedMean);
     const increase = testedMean - allowedMean - explainedIncrease;
     const lowerConfidenceBound = increase - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
     return (
@@ -206,40 +205,34 @@ const findMeanLatencySlowdown = (
     );
   };
   const slowRoutes = (byRoute ? routes : []).filter(isSlower);
-  const allRoutes = combineRouteLatencies(routes);
   // If a single minor route is slow, that route is reported, even though it also raises the overall mean.
   const isOneRoute = slowRoutes.length === 1 && 2 * (slowRoutes[0]?.requests ?? 0) < allRoutes.requests;
   const comparison = !isOneRoute && routes.length > 0 && isSlower(allRoutes) ? allRoutes : slowRoutes[0];
-  return comparison === undefined
-    ? null
-    : {
-        kind: 'mean',
-        route: comparison.route,
-        testedMean: comparison.testedMean,
-        referenceMean: comparison.referenceMean,
-      };
+  if (comparison === undefined) return null;
+  const { route, testedMean, referenceMean } = comparison;
+  return { kind: 'mean', route, testedMean, referenceMean };
 };
 
-const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
-  Object.keys(profile).flatMap((key) =>
-    key.startsWith(toReferenceVersionCountKey('>'))
-      ? [Number.parseFloat(key.slice(toReferenceVersionCountKey('>').length))]
-      : [],
+const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] => {
+  const prefix = toReferenceVersionCountKey('>');
+  return Object.keys(profile).flatMap((key) =>
+    key.startsWith(prefix) ? Number.parseFloat(key.slice(prefix.length)) : [],
   );
+};
 
 /**
  * Detects a slower latency tail. The version under test must have more requests above some bound than the other version
  * has above a much lower bound. A small shift across one bucket boundary cannot cause that.
  */
 const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null => {
-  const { minFactor, minIncrease, needsSignificance, repairedShares } = threshold;
+  const { minIncrease, needsSignificance, repairedShares } = threshold;
   const requests = sumOverRoutes(profile, REQUESTS_KEY);
   const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * requests);
   const warmUpAllowance = computeWarmUpAllowance(profile);
   const isSlower = (bound: number): boolean => {
     const slowRequests = getRouteCount(profile, toSlowCountKey(bound), '');
     return listReferenceLatencyBounds(profile).some((lower) => {
-      if (bound < minFactor * lower || bound - lower < minIncrease) return false;
+      if (bound < RELEVANT_SLOWDOWN.factor * lower || bound - lower < minIncrease) return false;
       const expected = countReferenceMisses(profile, lower, repairedShares);
       // The allowance is at most 2% of all requests, because long polls can make `expected` very large.
       const allowed = expected + Math.min(expected / 2, requests / 50) + 1 + warmUpAllowance / (bound - lower);
@@ -273,16 +266,20 @@ const findSlowdownAboveBound = (
   return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > minScore ? { kind: 'tail' } : null;
 };
 
-const buildSlowdownThreshold = (spec: LatencySpec, repairedShares: RepairedShares): SlowdownThreshold => {
+const buildSlowdownThreshold = (
+  spec: LatencySpec,
+  repairedShares: RepairedShares,
+  routeFactors?: WarmUp['routeFactors'],
+): SlowdownThreshold => {
   const ms = getMsPerHistogramUnit(spec);
   const minIncrease = ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms;
   const maxRepairedLatency = ms === null ? 0 : MAX_REPAIRED_LATENCY.ms / ms;
   return {
-    minFactor: RELEVANT_SLOWDOWN.factor,
     minIncrease,
     needsSignificance: true,
     minConfirmedShare: 0.5,
     repairedShares,
+    routeFactors,
     maxRepairedLatency,
     minUnrepairedScore: SIGNIFICANCE_LIMITS.tail,
   };
@@ -316,15 +313,17 @@ export interface SlowdownContext {
   /** True if a suspect metric has already delayed the next step for the maximum time. */
   readonly hasReachedMaxHold: boolean;
   readonly repairedShares?: RepairedShares | undefined;
+  readonly routeFactors?: WarmUp['routeFactors'];
 }
 
 export const classifySlowdown = (
   spec: LatencySpec,
   { decayedCounts, allCounts, settledCounts }: LatencyProfiles,
-  { latencyBounds, mayStillWarmUp, hasPodWarmedUp, hasReachedMaxHold, repairedShares = NO_REPAIRS }: SlowdownContext,
+  context: SlowdownContext,
 ): SlowdownState => {
+  const { latencyBounds, mayStillWarmUp, hasPodWarmedUp, hasReachedMaxHold } = context;
   const { bound } = spec;
-  const relevant = buildSlowdownThreshold(spec, repairedShares);
+  const relevant = buildSlowdownThreshold(spec, context.repairedShares ?? NO_REPAIRS, context.routeFactors);
   const findRelevantSlowdown = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null => {
     const slowdownAboveBound = bound === null ? null : findSlowdownAboveBound(profile, bound, threshold);
     const isOnlyUserBound = bound !== null && latencyBounds.every((streamBound) => streamBound === bound);

@@ -2,7 +2,6 @@
 // no failures, only fewer requests than its weight should send it. Traffic that bypasses the route also lowers the
 // canary's share, but only hanging requests are missing from the service's total.
 
-import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Doubt } from '../../../base/model/recheck.ts';
@@ -11,9 +10,10 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatCount, formatRatio } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { findExplainingRecheck } from '../recheck/doubt.ts';
-import { countAllRequests } from '../recheck/symptom.ts';
+import { countAllRequests, UNANSWERED } from '../recheck/symptom.ts';
 import { scorePoissonShortfall } from './poisson.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
 import { getMetricCalibration } from './verdict.ts';
@@ -21,17 +21,17 @@ import { getMetricCalibration } from './verdict.ts';
 /** An idle canary is only suspicious once it should have served at least this many requests. */
 export const MIN_EXPECTED_REQUESTS = 20;
 
-interface WeightedStepTraffic extends StepTraffic {
-  readonly weight: number;
-}
+type WeightedStepTraffic = StepTraffic & { readonly weight: number };
 
-const attachStepWeights = (steps: readonly StepTraffic[], plan: Pick<Plan, 'steps'>): readonly WeightedStepTraffic[] =>
-  steps.map((traffic) => ({ ...traffic, weight: (plan.steps[traffic.step]?.weight ?? 0) / ALL_TRAFFIC }));
-
-const sumOverSteps = (
-  steps: readonly WeightedStepTraffic[],
-  getValue: (step: WeightedStepTraffic, index: number) => number,
-): number => steps.reduce((sum, step, index) => sum + getValue(step, index), 0);
+const attachStepWeights = (
+  traffic: TrafficCounts | undefined,
+  plan: Pick<Plan, 'steps'>,
+  routedShare = 1,
+): WeightedStepTraffic[] =>
+  (traffic?.countsByStep ?? []).map((step) => ({
+    ...step,
+    weight: ((plan.steps[step.step]?.weight ?? 0) / ALL_TRAFFIC) * routedShare,
+  }));
 
 const estimateCanaryRequests = ({ stable, weight }: WeightedStepTraffic): number => (stable * weight) / (1 - weight);
 
@@ -39,9 +39,9 @@ const estimateCanaryRequests = ({ stable, weight }: WeightedStepTraffic): number
 export const countExpectedRequests = (
   traffic: TrafficCounts,
   plan: Pick<Plan, 'steps'>,
-): { readonly answered: number; readonly due: number } => {
-  const steps = attachStepWeights(traffic.countsByStep, plan);
-  return { answered: sumOverSteps(steps, ({ canary }) => canary), due: sumOverSteps(steps, estimateCanaryRequests) };
+): Record<'answered' | 'due', number> => {
+  const steps = attachStepWeights(traffic, plan);
+  return { answered: sumBy(steps, ({ canary }) => canary), due: sumBy(steps, estimateCanaryRequests) };
 };
 
 export interface CanaryIdlePeriod {
@@ -57,7 +57,7 @@ export interface CanaryIdlePeriod {
  */
 export const findCanaryIdlePeriod = (
   traffic: TrafficCounts,
-  plan: Pick<Plan, 'steps'>,
+  plan: Plan,
   probes: Signals['probes'],
 ): CanaryIdlePeriod | null => {
   const { silence } = traffic;
@@ -68,10 +68,7 @@ export const findCanaryIdlePeriod = (
     (hasAnswered ? Math.min(1, answered / Math.max(1, totalExpected - silence.expectedRequests)) : 1);
   // The expected number of health probes was subtracted from the canary's requests. If the app does not count its
   // probes, that removed this many user requests instead, which can make the canary look idle.
-  const subtractedProbes = probes.reduce(
-    (sum, { intervalMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / intervalMs),
-    0,
-  );
+  const subtractedProbes = sumBy(probes, ({ intervalMs, isStartup }) => (isStartup ? 0 : silence.ms / intervalMs));
   return expectedRequests >= MIN_EXPECTED_REQUESTS + 2 * subtractedProbes
     ? { durationMs: silence.ms, expectedRequests, hasAnswered }
     : null;
@@ -91,10 +88,10 @@ export const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;
 export const measureRoutedShare = (rollout: Rollout, metric: MetricState): number | null => {
   if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
   if (hasStickySessions(rollout.plan.target)) return null;
-  const steps = attachStepWeights(metric.traffic.countsByStep, rollout.plan);
-  const expected = sumOverSteps(steps, ({ canary, stable, weight }) => weight * (canary + stable));
+  const steps = attachStepWeights(metric.traffic, rollout.plan);
+  const expected = sumBy(steps, ({ canary, stable, weight }) => weight * (canary + stable));
   if (expected < MIN_REQUESTS_FOR_ROUTED_SHARE) return null;
-  return Number(Math.min(1, sumOverSteps(steps, ({ canary }) => canary) / expected).toFixed(2));
+  return Number(Math.min(1, sumBy(steps, ({ canary }) => canary) / expected).toFixed(2));
 };
 
 /** A healthy canary may serve this share of its expected requests, because scrapes and weights are not exact. */
@@ -139,29 +136,18 @@ const listServiceTotals = (
 const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number => {
   const getResponseRate = ({ responses, requests }: ServiceTotal): number => responses / requests;
   const activePeriods = periods.filter(({ responses }) => responses > 0);
-  const totalMs = activePeriods.reduce((sum, { durationMs }) => sum + durationMs, 0);
-  const meanRate =
-    activePeriods.reduce((sum, period) => sum + period.durationMs * getResponseRate(period), 0) / totalMs;
-  return activePeriods.reduce(
-    (sum, period) => sum + period.responses * Math.log(getResponseRate(period) / meanRate),
-    0,
-  );
+  const totalMs = sumBy(activePeriods, ({ durationMs }) => durationMs);
+  const meanRate = sumBy(activePeriods, (period) => period.durationMs * getResponseRate(period)) / totalMs;
+  return sumBy(activePeriods, (period) => period.responses * Math.log(getResponseRate(period) / meanRate));
 };
 
 /** True if the requests that the canary lacks are more likely missing from the service's total than served by stable. */
 export const seemsTotalLower = (rollout: Rollout, { name, traffic }: MetricState): boolean => {
-  const routedShare = findKnownRoutedShare(rollout) ?? 1;
-  const steps = attachStepWeights(traffic?.countsByStep ?? [], rollout.plan).map((step) => ({
-    ...step,
-    weight: step.weight * routedShare,
-  }));
+  const steps = attachStepWeights(traffic, rollout.plan, findControlRoutedShare(rollout));
   const { traffic: recentTotal, history } = getMetricCalibration(rollout.plan.analysis, name);
   // A short history does not show how much the rate drifts, but it does show the rate.
-  const withoutCanary =
-    recentTotal ??
-    (history === null
-      ? undefined
-      : { durationMs: history.durationMs, requests: (history.requestsPerSecond * history.durationMs) / 1_000 });
+  const { durationMs = 0, requestsPerSecond = 0 } = history ?? {};
+  const withoutCanary = recentTotal ?? { durationMs, requests: (requestsPerSecond * durationMs) / 1_000 };
   return scoreRequestsMissingFromTotal(listServiceTotals(steps, withoutCanary, Infinity)) > 0;
 };
 
@@ -174,7 +160,7 @@ const scoreShareOfResponses = (steps: readonly WeightedStepTraffic[]): number =>
   const fitModel = (getShare: (weight: number, remaining: number) => number): number => {
     let best = Number.NEGATIVE_INFINITY;
     for (let percent = 1; percent <= 100; percent += 1) {
-      const logLikelihood = sumOverSteps(steps, ({ weight, canary, stable }) => {
+      const logLikelihood = sumBy(steps, ({ weight, canary, stable }) => {
         const share = getShare(weight, percent / 100);
         return canary * Math.log(share) + stable * Math.log(1 - share);
       });
@@ -186,10 +172,9 @@ const scoreShareOfResponses = (steps: readonly WeightedStepTraffic[]): number =>
   return withHangs - fitModel((weight, routed) => weight * routed);
 };
 
-/** Returns the share of the requests that take the route, if a control or the last release has measured it. */
-const findKnownRoutedShare = ({ plan, analysis: { rechecks = [] } }: Rollout): number | undefined =>
-  rechecks.findLast(({ control }) => control?.routedShare !== undefined)?.control?.routedShare ??
-  plan.serviceProfile?.routedShare;
+/** Returns the share of the requests that take the route, if a control of this rollout has measured it. */
+export const findControlRoutedShare = ({ analysis: { rechecks = [] } }: Rollout): number | undefined =>
+  rechecks.findLast(({ control }) => control?.routedShare !== undefined)?.control?.routedShare;
 
 /**
  * Direct scrapes see a new pod before its first probes, so up to two of its users are subtracted for each probe, and
@@ -209,15 +194,14 @@ export const findUnansweredEvidence = (
 ): (SignalEvidence & { readonly symptom: Doubt }) | null => {
   const { plan } = rollout;
   if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
-  const knownRoutedShare = findKnownRoutedShare(rollout);
-  const routedShare = knownRoutedShare ?? 1;
+  // The last release's share excuses nothing, because the clients that bypassed the route may have gone.
+  const routedShare = findControlRoutedShare(rollout) ?? 1;
   // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
-  const steps = attachStepWeights(metric.traffic.countsByStep, plan)
-    .filter(({ step }) => (rollout.record.steps[step]?.startedAt ?? 0) >= (recheck?.startedAt ?? 0))
-    .map((step) => ({ ...step, weight: step.weight * routedShare }));
-  const answered = sumOverSteps(steps, ({ canary }) => canary);
-  const due = sumOverSteps(steps, estimateCanaryRequests);
+  const isRecent = ({ step }: StepTraffic) => (rollout.record.steps[step]?.startedAt ?? 0) >= (recheck?.startedAt ?? 0);
+  const steps = attachStepWeights(metric.traffic, plan, routedShare).filter(isRecent);
+  const answered = sumBy(steps, ({ canary }) => canary);
+  const due = sumBy(steps, estimateCanaryRequests);
   const maxAnswered = answered + countUsersMistakenForProbes(rollout, metric);
   if (scorePoissonShortfall(maxAnswered, MIN_HEALTHY_RESPONSE_RATE * due) < MIN_LOG_ODDS_OF_SHORTFALL) return null;
 
@@ -239,10 +223,7 @@ export const findUnansweredEvidence = (
   const totalLogOdds = scoreRequestsMissingFromTotal(totals) / dispersion;
   const shareLogOdds = isSticky ? 0 : scoreShareOfResponses(steps);
   const isShareDecisive = shareLogOdds >= Math.max(totalLogOdds, MIN_LOG_ODDS_OF_SHORTFALL);
-  // If it is known how many requests bypass the route, a further shortfall is evidence in itself.
-  const isRoutedShareKnown = knownRoutedShare !== undefined && recheck === undefined && !isSticky;
-  const logOdds =
-    (isShareDecisive ? shareLogOdds : totalLogOdds) + (isRoutedShareKnown ? MIN_LOG_ODDS_OF_SHORTFALL : 0);
+  const logOdds = isShareDecisive ? shareLogOdds : totalLogOdds;
   const requestsPerMinute = (60_000 * latest.requests) / latest.durationMs;
   const missingShare = isSticky
     ? 1 - latest.responses / latest.requests
@@ -269,9 +250,7 @@ export const findUnansweredEvidence = (
     failures: due - answered,
     explanation: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests${formatProbeCondition(metric)}. ${cause}`,
     symptom: {
-      signal: 'unanswered',
-      countKind: REQUESTS_KEY,
-      route: null,
+      ...UNANSWERED,
       degradedLevel: latest.responses / latest.durationMs,
       healthyLevel: latest.requests / latest.durationMs,
     },

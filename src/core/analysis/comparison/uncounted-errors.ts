@@ -2,16 +2,20 @@
 // not exported, or leave out a status. The 5xx responses among the `requests` series still reveal those errors.
 
 import type { RequestCounts } from '../../../base/model/evidence.ts';
-import type { MetricState, MetricVerdict, UncountedErrors } from '../../../base/model/metric.ts';
+import type { MetricState, UncountedErrors } from '../../../base/model/metric.ts';
 import type { CountedSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { listExpressionSelectors, parsePromql, type SelectorExpression } from '../../../base/promql/expression.ts';
 import { classifyStatusMatcher, isServerError } from '../../../base/promql/statuses.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest, type SampleLookup } from '../counting/metric-state.ts';
-import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';
+import { getLastPointTime, listRequestSeries } from '../counting/new-series.ts';
+import type { Check } from './check.ts';
+import { hasReachedMaxHold } from './check.ts';
+import { buildSimpleSettings, sanitiseCounts, scoreTotals } from './evidence.ts';
 import { getMetricCalibration } from './verdict.ts';
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
@@ -28,13 +32,8 @@ const checksServerErrorStatuses = (spec: MetricSpec): boolean => {
   if (spec.dryRun || spec.kind === 'latency') return false;
   if (spec.kind === 'counted' && spec.signals !== undefined && spec.gate === undefined) return true;
   const selectors = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.failures : spec.query));
-  return selectors.some(({ matchers }) =>
-    matchers.some(
-      (matcher) =>
-        classifyStatusMatcher(matcher) === 'failures' ||
-        (spec.kind === 'measured' && classifyStatusMatcher(matcher) !== null),
-    ),
-  );
+  const kinds = selectors.flatMap(({ matchers }) => matchers.map(classifyStatusMatcher));
+  return kinds.some((kind) => kind === 'failures' || (spec.kind === 'measured' && kind !== null));
 };
 
 const parseFirstSelector = (text: string): SelectorExpression | undefined =>
@@ -52,19 +51,17 @@ export const trackUncountedServerErrors = (
   if (firstTrafficAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
   const since = firstTrafficAt + rollout.plan.analysis.ignoreFirstMs;
   const isExcluded = buildExcludedFailureSeriesFilter(spec, getSample);
+  const none = { errors: 0, countedFailures: 0, until: since };
   const updateVersion = (version: VersionRole): UncountedErrors =>
-    addUncountedErrors(
-      metric.uncountedErrors?.[version] ?? { errors: 0, countedFailures: 0, until: since },
-      getSample(version),
-      isExcluded,
-    );
+    addUncountedErrors(metric.uncountedErrors?.[version] ?? none, getSample(version), isExcluded);
   const uncountedErrors = { canary: updateVersion('canary'), stable: updateVersion('stable') };
   const hasNoErrors = uncountedErrors.canary.errors + uncountedErrors.stable.errors === 0;
-  return hasNoErrors ||
-    rollout.plan.metrics.some((otherMetric) => otherMetric.name !== spec.name && checksServerErrorStatuses(otherMetric))
-    ? metric
-    : { ...metric, uncountedErrors };
+  if (hasNoErrors) return metric;
+  const isCovered = rollout.plan.metrics.some((other) => other.name !== spec.name && checksServerErrorStatuses(other));
+  return isCovered ? metric : { ...metric, uncountedErrors };
 };
+
+type SeriesFilter = (series: Series) => boolean;
 
 const isServerErrorSeries = ({ id }: Series): boolean =>
   [...parseSeriesLabels(id)].some((label) => isServerError(...label));
@@ -76,7 +73,7 @@ const isServerErrorSeries = ({ id }: Series): boolean =>
 const addUncountedErrors = (
   before: UncountedErrors,
   sample: Sample | undefined,
-  isExcluded: ((series: Series) => boolean) | null,
+  isExcluded: SeriesFilter | null,
 ): UncountedErrors => {
   if (sample?.kind !== 'counters') return before;
   const countedIds = new Set(sample.failures.map(({ id }) => id));
@@ -85,11 +82,11 @@ const addUncountedErrors = (
     isExcluded === null ? errors : errors.filter((series) => !countedIds.has(series.id) && !isExcluded(series));
   const podStarts = findFirstScrapeByPod(sample.requests);
   const sumIncreases = (seriesList: readonly Series[]): number =>
-    seriesList.reduce((sum, series) => sum + computeIncreaseSince(series, before.until, podStarts), 0);
+    sumBy(seriesList, (series) => computeIncreaseSince(series, before.until, podStarts.get(series.pod)));
   return {
     errors: before.errors + sumIncreases(uncountedSeries),
     countedFailures: before.countedFailures + (isExcluded === null ? sumIncreases(sample.failures) : 0),
-    until: sample.requests.reduce((newest, { points }) => Math.max(newest, points.at(-1)?.[0] ?? 0), before.until),
+    until: Math.max(before.until, getLastPointTime(sample.requests)),
   };
 };
 
@@ -98,25 +95,17 @@ const addUncountedErrors = (
  * `route="/pay"`. An `=` or `=~` matcher that no series satisfies is ignored, because it may be a typo. Returns null if
  * `failures` and `requests` use different metrics.
  */
-const buildExcludedFailureSeriesFilter = (
-  spec: CountedSpec,
-  getSample: SampleLookup,
-): ((series: Series) => boolean) | null => {
+const buildExcludedFailureSeriesFilter = (spec: CountedSpec, getSample: SampleLookup): SeriesFilter | null => {
   const [requests, failures] = [parseFirstSelector(spec.requests), parseFirstSelector(spec.failures)];
   if (failures === undefined || failures.metric !== requests?.metric) return null;
-  const requestSeries = [getSample('canary'), getSample('stable')].flatMap((sample) =>
-    sample?.kind === 'counters' ? sample.requests : [],
-  );
+  const requestSeries = [getSample('canary'), getSample('stable')].flatMap(listRequestSeries);
   const isAboutStatus = failures.matchers.some((matcher) => classifyStatusMatcher(matcher) === 'failures');
   const deliberateMatchers = failures.matchers.filter((matcher) => {
     const { label, operator, value, matches } = matcher;
     if (findPlaceholders(value).length > 0) return false;
     if (operator.startsWith('!')) return true;
-    return (
-      isAboutStatus &&
-      classifyStatusMatcher(matcher) === null &&
-      requestSeries.some(({ id }) => matches(parseSeriesLabels(id).get(label) ?? ''))
-    );
+    if (!isAboutStatus || classifyStatusMatcher(matcher) !== null) return false;
+    return requestSeries.some(({ id }) => matches(parseSeriesLabels(id).get(label) ?? ''));
   });
   return ({ id }) => deliberateMatchers.some(({ label, matches }) => !matches(parseSeriesLabels(id).get(label) ?? ''));
 };
@@ -133,58 +122,28 @@ const findFirstScrapeByPod = (seriesList: readonly Series[]): ReadonlyMap<string
  * Returns a counter's increase after `since`. A series that appears after its pod's first scrape is counted from 0. The
  * increase is measured up to the series' highest value, so that a rise after a drop is not counted twice.
  */
-const computeIncreaseSince = (
-  { pod, points }: Series,
-  since: Ms,
-  podStarts: ReadonlyMap<string | null, Ms>,
-): number => {
+const computeIncreaseSince = ({ points }: Series, since: Ms, podStartedAt: Ms | undefined): number => {
   const [firstAt = 0, first = 0] = points[0] ?? [];
-  const isNew = firstAt > since && firstAt > (podStarts.get(pod) ?? firstAt);
+  const isNew = firstAt > since && firstAt > (podStartedAt ?? firstAt);
   const base = isNew ? 0 : (points.findLast(([at]) => at <= since)?.[1] ?? first);
   return points.reduce((highest, [at, value]) => (at > since ? Math.max(highest, value) : highest), base) - base;
 };
 
-/** Combines the metric's own verdict with the uncounted 5xx responses, which can only make it worse. */
-export const applyUncountedErrors = (
-  { plan, analysis }: Rollout,
-  spec: MetricSpec,
-  { uncountedErrors, total, versionUnderTest }: MetricState,
-  verdict: MetricVerdict,
-): MetricVerdict => {
-  if (
-    spec.kind !== 'counted' ||
-    uncountedErrors === undefined ||
-    versionUnderTest !== 'canary' ||
-    verdict.kind === 'failed'
-  )
-    return verdict;
-  const getUncountedErrors = (version: VersionRole): RequestCounts => {
-    const { requests } = total[version];
-    return {
-      requests,
-      failures: Math.min(
-        requests,
-        Math.max(0, uncountedErrors[version].errors - uncountedErrors[version].countedFailures),
-      ),
-    };
+/** Compares the versions' 5xx responses that `failures` does not count. */
+export const checkUncountedErrors: Check = (rollout, spec, { uncountedErrors, total }) => {
+  if (uncountedErrors === undefined) return null;
+  const countErrors = (version: VersionRole): RequestCounts => {
+    const { errors, countedFailures } = uncountedErrors[version];
+    return sanitiseCounts({ requests: total[version].requests, failures: errors - countedFailures });
   };
-  const [canary, stable] = [getUncountedErrors('canary'), getUncountedErrors('stable')];
-  const { rollbackOdds, holdOdds, minFailures } = plan.analysis;
-  if (canary.failures < minFailures || canary.failures <= (spec.floor ?? 0) * canary.requests) return verdict;
-  const { dispersion } = getMetricCalibration(plan.analysis, spec.name);
-  const settings: EvidenceSettings = {
-    stepCount: 1,
-    tolerance: UNCOUNTED_ERROR_TOLERANCE,
-    dispersion,
-    ceiling: null,
-    floor: null,
-  };
-  const observation = { step: 0, subject: canary, reference: stable, referenceUpperLimit: null };
-  const evidenceScore = computeEvidenceScore(updateEvidence(NO_EVIDENCE, observation, settings), settings);
-  const threshold = THRESHOLD_FACTOR * rollbackOdds;
+  const [canary, stable] = [countErrors('canary'), countErrors('stable')];
+  const { analysis } = rollout.plan;
+  if (canary.failures < analysis.minFailures || canary.failures <= (spec.floor ?? 0) * canary.requests) return null;
+  const { dispersion } = getMetricCalibration(analysis, spec.name);
+  const evidenceScore = scoreTotals(canary, stable, buildSimpleSettings(UNCOUNTED_ERROR_TOLERANCE, dispersion));
+  const threshold = THRESHOLD_FACTOR * analysis.rollbackOdds;
   const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
   if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
-  return evidenceScore >= holdOdds && analysis.stepExtensionMs < plan.timings.noDataTimeoutMs
-    ? { kind: 'held', evidenceScore, explanation }
-    : verdict;
+  const isSuspect = evidenceScore >= analysis.holdOdds && !hasReachedMaxHold(rollout);
+  return isSuspect ? { kind: 'held', evidenceScore, explanation } : null;
 };

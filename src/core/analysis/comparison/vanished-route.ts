@@ -2,6 +2,7 @@ import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { countAllRequests, sumScrapeReadings } from '../recheck/symptom.ts';
 import { CLEAR_CHANGE, type EventRate, isClearlyHigher } from './poisson.ts';
 
@@ -27,7 +28,7 @@ export const findVanishedRoute = ({ record }: Rollout, metric: MetricState): Van
     exposure: countAllRequests(counts),
   });
   const newRoutes = listCountedRoutes(after).filter((route) => getRouteCount(before, REQUESTS_KEY, route) === 0);
-  const newShare = newRoutes.reduce((sum, route) => sum + toShare(after, route).events, 0) / countAllRequests(after);
+  const newShare = sumBy(newRoutes, (route) => toShare(after, route).events) / countAllRequests(after);
   for (const route of listCountedRoutes(before)) {
     const [was, is] = [toShare(before, route), toShare(after, route)];
     // The route may have been renamed.

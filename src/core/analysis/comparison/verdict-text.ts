@@ -19,8 +19,6 @@ import {
   computeZeroFailureUpperBound,
   findRiskRatioUpperBound,
   findStepWithStrongestEvidence,
-  NO_EVIDENCE,
-  updateEvidence,
 } from './evidence.ts';
 import {
   describeMeanLatency,
@@ -92,16 +90,17 @@ const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext)
 const describeVersionUnderTest = ({ versionUnderTest }: AnalysisContext): string =>
   versionUnderTest === 'canary' ? 'the new version' : 'the updated stable';
 
+interface ShownScore {
+  readonly score: number;
+  /** True if other metrics have contributed to the score. */
+  readonly isCombined: boolean;
+}
+
 /**
  * Returns a text such as `Evidence score 385; rollback threshold 30`. The score is a likelihood ratio, as
  * docs/concepts/canary-analysis.md explains.
  */
-const describeEvidenceScore = (
-  metric: ScoredMetric,
-  odds: number,
-  otherMetricCount: number,
-  context: AnalysisContext,
-): string => {
+const describeEvidenceScore = (metric: ScoredMetric, shown: ShownScore, context: AnalysisContext): string => {
   const { tolerance } = metric.calibration;
   const toleranceNote =
     tolerance < 1.15
@@ -110,7 +109,7 @@ const describeEvidenceScore = (
   const qualifier = isEvidenceMainlyFromCeiling(metric)
     ? ` for exceeding the ceiling of ${formatCeiling(metric)}`
     : toleranceNote;
-  return `Evidence score ${formatEvidenceScore(odds)}${qualifier}${otherMetricCount === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${context.analysis.rollbackOdds}`;
+  return `Evidence score ${formatEvidenceScore(shown.score)}${qualifier}${shown.isCombined ? ' (all metrics combined)' : ''}; rollback threshold ${context.analysis.rollbackOdds}`;
 };
 
 /** True if the evidence score would be less than half as high without the ceiling test. */
@@ -152,30 +151,17 @@ const describeWeightHold = (metric: ScoredMetric, context: AnalysisContext): str
 
 export const buildFailedVerdict = (
   metric: ScoredMetric,
-  evidenceScore: number,
-  otherMetricCount: number,
+  shown: ShownScore,
   context: AnalysisContext,
 ): MetricVerdict => {
   const { strongestSignal: signal } = metric;
-  const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}`;
-  if (signal !== null)
-    return {
-      kind: 'failed',
-      evidenceScore,
-      explanation: finding,
-      cause: signal.signal,
-      ...pickDoubt(signal.assessment),
-    };
+  const failed = { kind: 'failed', evidenceScore: shown.score, ...pickDoubt((signal ?? metric).assessment) } as const;
+  const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, shown, context)}`;
+  if (signal !== null) return { ...failed, explanation: finding, cause: signal.signal };
   const start = findStepWithStrongestEvidence(metric.strongestStream.evidence, context.stepCount, 'reference');
   const sloText = isEvidenceMainlyFromCeiling(metric) ? '' : describeBrokenSlo(metric, start, context);
   const explanation = `${finding}${sloText}${describeSinglePodFailures(metric, context)}${describeMeanLatency(metric, context)}${describeUnnamedSlowRoute(metric, context)}`;
-  return {
-    kind: 'failed',
-    evidenceScore,
-    explanation,
-    ...pickNamedRoute(metric, context),
-    ...pickDoubt(metric.assessment),
-  };
+  return { ...failed, explanation, ...pickNamedRoute(metric, context) };
 };
 
 const pickNamedRoute = (metric: ScoredMetric, context: AnalysisContext): Pick<MetricVerdict, 'namesRoute'> =>
@@ -219,22 +205,14 @@ const describeSinglePodFailures = (metric: ScoredMetric, { versionUnderTest, can
   return `. All ${getFailuresOrSlowRequestsLabel(metric)} were on ${pod}, one of ${canaryPods} pods`;
 };
 
-export const buildHeldVerdict = (
-  metric: ScoredMetric,
-  evidenceScore: number,
-  otherMetricCount: number,
-  context: AnalysisContext,
-): MetricVerdict => {
+export const buildHeldVerdict = (metric: ScoredMetric, shown: ShownScore, context: AnalysisContext): MetricVerdict => {
+  const evidenceScore = shown.score;
   if (metric.slowdown?.kind === 'warming') {
     // The updated stable gets more traffic even if it stays slow.
     const holdText =
       context.versionUnderTest === 'canary' ? `. ${describeWeightHold(metric, context)} until that is clear` : '';
-    const waitText = `The pods may still be warming up${holdText}`;
-    return {
-      kind: 'held',
-      evidenceScore,
-      explanation: `${describeRegressionRates(metric, context)}${describeMeanLatency(metric, context)}. ${waitText}`,
-    };
+    const explanation = `${describeRegressionRates(metric, context)}${describeMeanLatency(metric, context)}. The pods may still be warming up${holdText}`;
+    return { kind: 'held', evidenceScore, explanation };
   }
   const { rollbackOdds, minFailures } = context.analysis;
   const holdReason =
@@ -244,7 +222,7 @@ export const buildHeldVerdict = (
   // Possible hangs hold the weight on their own evidence, while the combined score is still low.
   if (metric.strongestSignal !== null && evidenceScore < context.analysis.holdOdds)
     return { kind: 'held', evidenceScore, explanation: `${metric.strongestSignal.explanation}. ${holdReason}` };
-  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}${describeFailureBursts(metric)}. ${holdReason}`;
+  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, shown, context)}${describeFailureBursts(metric)}. ${holdReason}`;
   return { kind: 'held', evidenceScore, explanation };
 };
 
@@ -257,20 +235,15 @@ export const buildBothUnhealthyVerdict = (
   return { kind: 'held', evidenceScore: metric.evidenceScore, explanation };
 };
 
-const describeCeilingBreach = (
-  metric: ScoredMetric,
-  sharedStream: EvidenceStream,
-  context: AnalysisContext,
-): string => {
-  const start = findStepWithStrongestEvidence(sharedStream.evidence, context.stepCount, 'ceiling');
-  const { requests, failures } = selectShownCounts(sharedStream, start, context).counts[
-    getOtherVersion(context.versionUnderTest)
-  ];
+const describeCeilingBreach = (metric: ScoredMetric, stream: EvidenceStream, context: AnalysisContext): string => {
+  const start = findStepWithStrongestEvidence(stream.evidence, context.stepCount, 'ceiling');
+  const other = getOtherVersion(context.versionUnderTest);
+  const { requests, failures } = selectShownCounts(stream, start, context).counts[other];
   const conclusion =
     failures > (metric.spec.ceiling ?? 1) * requests
       ? `Both exceed the ceiling of ${formatCeiling(metric)}, so ${describeVersionUnderTest(context)} is not the likely cause`
-      : `The rate exceeds the ceiling of ${formatCeiling(metric)}, but is not significantly worse than ${formatVersionName(getOtherVersion(context.versionUnderTest))}`;
-  return `${formatRateComparison(metric, sharedStream, start, context)}. ${conclusion}`;
+      : `The rate exceeds the ceiling of ${formatCeiling(metric)}, but is not significantly worse than ${formatVersionName(other)}`;
+  return `${formatRateComparison(metric, stream, start, context)}. ${conclusion}`;
 };
 
 /**
@@ -293,16 +266,13 @@ export const buildPassOrPendingVerdict = (
   const missingEvidence = context.isLastStep ? describeMissingRequiredEvidence(metric, context) : null;
   if (missingEvidence !== null)
     return { kind: 'pending', evidenceScore: null, explanation: `${ratesText}. ${missingEvidence}` };
-  if (metric.sharedCeilingStream !== null && !isSuspect)
-    return {
-      kind: 'pass',
-      evidenceScore: metric.evidenceScore,
-      explanation: describeCeilingBreach(metric, metric.sharedCeilingStream, context),
-    };
+  const { evidenceScore, sharedCeilingStream } = metric;
+  if (sharedCeilingStream !== null && !isSuspect)
+    return { kind: 'pass', evidenceScore, explanation: describeCeilingBreach(metric, sharedCeilingStream, context) };
   const conclusion = isSuspect
-    ? `. ${describeEvidenceScore(metric, metric.evidenceScore, 0, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
-    : `. ${describePassConfidence(metric, context)}`;
-  return { kind: 'pass', evidenceScore: metric.evidenceScore, explanation: `${ratesText}${conclusion}` };
+    ? `${describeEvidenceScore(metric, { score: evidenceScore, isCombined: false }, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
+    : describePassConfidence(metric, context);
+  return { kind: 'pass', evidenceScore, explanation: `${ratesText}. ${conclusion}` };
 };
 
 /** Explains why a suspect metric does not delay the next step. */
@@ -310,6 +280,9 @@ const explainWhyWeightIsNotHeld = (otherMetricCount: number, { hasReachedMaxHold
   if (hasReachedMaxHold) return 'The maximum hold time has elapsed';
   return `Combined with the other ${otherMetricCount === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
 };
+
+const computeMaxRateWithoutFailures = ({ calibration, mostInformativeStream: stream }: ScoredMetric): number =>
+  computeZeroFailureUpperBound(stream.evidence, withLearnedDispersion(calibration, stream).dispersion);
 
 /** Describes the evidence that `require-evidence` still needs, or returns null if it is satisfied. */
 const describeMissingRequiredEvidence = (
@@ -327,15 +300,7 @@ const describeMissingRequiredEvidence = (
   const hasNoFailures = evidence.subject.failures === 0;
   // Without any failures, the ratio to stable's rate cannot be bounded, but the rate can be shown to be below the
   // `floor`.
-  if (
-    hasNoFailures &&
-    floor !== null &&
-    computeZeroFailureUpperBound(
-      evidence,
-      withLearnedDispersion(metric.calibration, metric.mostInformativeStream).dispersion,
-    ) <= floor
-  )
-    return null;
+  if (hasNoFailures && floor !== null && computeMaxRateWithoutFailures(metric) <= floor) return null;
   const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, versionUnderTest);
   const hint = bound === null && hasNoFailures && floor === null ? '. Set `floor` to the rate that you can ignore' : '';
   return `${boundText}, but \`require-evidence\` needs less than ${requireEvidence}x${hint}`;
@@ -349,7 +314,7 @@ const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
 
 /** Describes how confident a passing verdict is, or that there was too little data for a confidence bound. */
 const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext): string => {
-  const { mostInformativeStream, calibration, spec, evidenceSettings, strongestStream } = metric;
+  const { mostInformativeStream, spec, evidenceSettings, strongestStream } = metric;
   const { versionUnderTest, analysis } = context;
   const { evidence } = mostInformativeStream;
   if (metric.assessment.kind === 'explained') return 'The service had as many without the canary';
@@ -372,10 +337,7 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
   const { counts } = selectShownCounts(mostInformativeStream, null, context);
   const shown = { subject: counts[versionUnderTest], reference: counts[getOtherVersion(versionUnderTest)] };
   if (shown.subject.failures === 0) {
-    const maxRate = computeZeroFailureUpperBound(
-      evidence,
-      withLearnedDispersion(calibration, mostInformativeStream).dispersion,
-    );
+    const maxRate = computeMaxRateWithoutFailures(metric);
     if (!isInformativeUpperBound(maxRate, shown.reference)) return NO_USEFUL_BOUND_TEXT;
     return `${CAPITALISED_VERSION_NAMES[versionUnderTest]} is below ${formatRatio(maxRate)} (95% confidence)`;
   }
@@ -386,14 +348,7 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
   const hasStepCounts = step[getOtherVersion(versionUnderTest)].requests > 0;
   if (isClearlyBetterThanOtherVersion(shown) && (isBetterInStep || !hasStepCounts))
     return `${CAPITALISED_VERSION_NAMES[versionUnderTest]} does better than ${formatVersionName(getOtherVersion(versionUnderTest))}`;
-  // The evidence may overstate the other version's failures, so the bound must also hold for the counted requests.
-  const { dispersion } = withLearnedDispersion(calibration, mostInformativeStream);
-  const countedEvidence = updateEvidence(
-    NO_EVIDENCE,
-    { ...shown, step: 0, referenceUpperLimit: null },
-    { ...evidenceSettings, dispersion },
-  );
-  const bound = Math.max(...[evidence, countedEvidence].map((each) => findRiskRatioUpperBound(each) ?? Infinity));
+  const bound = findRiskRatioUpperBound(evidence) ?? Infinity;
   if (bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
   return isInformativeUpperBound(bound * computeFailureRatio(shown.reference), shown.reference)
     ? formatConfidenceBound(bound, versionUnderTest)

@@ -1,11 +1,14 @@
 import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
 import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
-import type { MetricVerdict } from '../../../base/model/metric.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { toStreamCountName } from '../recheck/symptom.ts';
-import { findEvidenceWithoutBurstAllowance } from '../service/dispersion-learning.ts';
+import { findEvidenceWithoutBurstAllowance, withLearnedDispersion } from '../service/dispersion-learning.ts';
 import { hasPodWarmedUp } from '../warm-up/trend.ts';
 import { findObviousFailure } from './backstop.ts';
 import {
@@ -17,7 +20,8 @@ import {
   ZERO_COUNTS,
 } from './evidence.ts';
 import { computeMeanLatencyScore } from './latency-profiles.ts';
-import type { AnalysisContext, EvidenceSpec, MetricInput, ScoredMetric, ScoredSignal } from './scored-metric.ts';
+
+import type { AnalysisContext, MetricInput, ScoredMetric, ScoredSignal } from './scored-metric.ts';
 import { listSignalWeights } from './signal-evidence.ts';
 import { classifySlowdown, hasOnlyMeanLatency, type SlowdownState } from './slowdown.ts';
 import {
@@ -28,9 +32,6 @@ import {
   buildPassOrPendingVerdict,
   buildSlowPodsVerdict,
 } from './verdict-text.ts';
-
-export type { AnalysisContext, EvidenceSpec, MetricInput } from './scored-metric.ts';
-export { formatEvidenceScore } from './verdict-text.ts';
 
 /** The canary needs at least this many failed requests before it can be rolled back. */
 export const MIN_FAILURES_FOR_ROLLBACK = 3;
@@ -76,6 +77,12 @@ const DEFAULT_CALIBRATION: Calibration = {
 export const getMetricCalibration = ({ calibrations }: PlannedAnalysis, name: string): Calibration =>
   (Object.hasOwn(calibrations, name) ? calibrations[name] : undefined) ?? DEFAULT_CALIBRATION;
 
+/** Returns the burst size of a metric's failures, as it is known at this point of the rollout. */
+export const getCurrentDispersion = ({ plan }: Rollout, { name, streams: [stream] }: MetricState): number => {
+  const calibration = getMetricCalibration(plan.analysis, name);
+  return stream === undefined ? calibration.dispersion : withLearnedDispersion(calibration, stream).dispersion;
+};
+
 /**
  * Returns the verdict of each metric that uses the sequential test, in input order. The evidence scores of all metrics
  * except dry-run ones are combined by a weighted mean. That mean is itself a valid evidence score
@@ -84,49 +91,34 @@ export const getMetricCalibration = ({ calibrations }: PlannedAnalysis, name: st
 export const analyseMetrics = (inputs: readonly MetricInput[], context: AnalysisContext): readonly MetricVerdict[] => {
   const scoredMetrics = inputs.map((input) => scoreMetricEvidence(input, context));
   const decidingMetrics = scoredMetrics.filter(({ spec }) => !spec.dryRun);
-  const combineScores = (getScore: (metric: ScoredMetric) => number): number =>
-    decidingMetrics.reduce((sum, metric) => sum + metric.calibration.evidenceWeight * getScore(metric), 0);
-  const combinedScores = {
-    rollbackScore: combineScores(({ rollbackScore }) => rollbackScore),
-    evidenceScore: combineScores(({ evidenceScore }) => evidenceScore),
-  };
-  const findStrongestMetric = (getScore: (metric: ScoredMetric) => number): ScoredMetric | undefined =>
-    decidingMetrics.toSorted(
-      (a, b) => b.calibration.evidenceWeight * getScore(b) - a.calibration.evidenceWeight * getScore(a),
-    )[0];
+  return scoredMetrics.map((metric) => judgeMetric(metric, metric.spec.dryRun ? [metric] : decidingMetrics, context));
+};
+
+/** `group` holds the metrics whose scores are combined with this one's. A dry-run metric is alone in its group. */
+const judgeMetric = (metric: ScoredMetric, group: readonly ScoredMetric[], context: AnalysisContext): MetricVerdict => {
+  if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
   const { rollbackOdds, holdOdds } = context.analysis;
-  const failingMetric =
-    combinedScores.rollbackScore >= rollbackOdds
-      ? findStrongestMetric(({ rollbackScore }) => rollbackScore)
-      : undefined;
-  const reliesOnAssumedBurstSize = ({ calibration, unadjustedScore }: ScoredMetric): boolean =>
-    calibration.evidenceWeight * unadjustedScore >= holdOdds;
-  const hasUndecidedSignal = ({ strongestSignal, newPods, slowdown, assessment }: ScoredMetric): boolean =>
-    strongestSignal?.needsMoreTime === true ||
-    (newPods?.areSlow === true && slowdown?.kind === 'warming' && !isExcusedAssessment(assessment));
-  const suspectMetric =
-    combinedScores.evidenceScore >= holdOdds
-      ? findStrongestMetric(({ evidenceScore }) => evidenceScore)
-      : decidingMetrics.find((metric) => reliesOnAssumedBurstSize(metric) || hasUndecidedSignal(metric));
-  return scoredMetrics.map((metric): MetricVerdict => {
-    if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
-    const otherMetricCount = metric.spec.dryRun ? 0 : decidingMetrics.length - 1;
-    const { rollbackScore, evidenceScore } = metric.spec.dryRun ? metric : combinedScores;
-    if (metric.spec.dryRun ? rollbackScore >= rollbackOdds : metric === failingMetric)
-      return buildFailedVerdict(metric, rollbackScore, otherMetricCount, context);
-    if (metric.obviousFailureStart !== null)
-      return buildObviousFailureVerdict(metric, metric.obviousFailureStart, context);
-    if (haveNewPodsStayedSlow(metric) && failingMetric === undefined) return buildSlowPodsVerdict(metric, context);
-    if (context.hasReachedMaxHold) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
-    if (metric.sharedCeilingStream !== null)
-      return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
-    const isSuspect = metric.spec.dryRun
-      ? evidenceScore >= holdOdds
-      : metric === suspectMetric && failingMetric === undefined;
-    return isSuspect
-      ? buildHeldVerdict(metric, evidenceScore, otherMetricCount, context)
-      : buildPassOrPendingVerdict(metric, otherMetricCount, context);
+  const getWeight = ({ spec, calibration }: ScoredMetric): number => (spec.dryRun ? 1 : calibration.evidenceWeight);
+  const combine = (name: 'rollbackScore' | 'evidenceScore') => ({
+    score: sumBy(group, (each) => getWeight(each) * each[name]),
+    strongest: group.toSorted((a, b) => getWeight(b) * b[name] - getWeight(a) * a[name])[0],
+    isCombined: group.length > 1,
   });
+  const [rollback, hold] = [combine('rollbackScore'), combine('evidenceScore')];
+  const isGroupFailing = rollback.score >= rollbackOdds;
+  const isUndecided = (each: ScoredMetric): boolean =>
+    getWeight(each) * each.unadjustedScore >= holdOdds ||
+    each.strongestSignal?.needsMoreTime === true ||
+    (each.newPods?.areSlow === true && each.slowdown?.kind === 'warming' && !isExcusedAssessment(each.assessment));
+  const suspect = hold.score >= holdOdds ? hold.strongest : group.find(isUndecided);
+
+  if (isGroupFailing && metric === rollback.strongest) return buildFailedVerdict(metric, rollback, context);
+  if (metric.obviousFailureStart) return buildObviousFailureVerdict(metric, metric.obviousFailureStart, context);
+  if (!isGroupFailing && haveNewPodsStayedSlow(metric)) return buildSlowPodsVerdict(metric, context);
+  if (context.hasReachedMaxHold) return buildPassOrPendingVerdict(metric, group.length - 1, context);
+  if (metric.sharedCeilingStream) return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
+  if (!isGroupFailing && metric === suspect) return buildHeldVerdict(metric, hold, context);
+  return buildPassOrPendingVerdict(metric, group.length - 1, context);
 };
 
 const haveNewPodsStayedSlow = ({ newPods, slowdown, assessment }: ScoredMetric): boolean =>
@@ -169,11 +161,10 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     streams.length === 0
       ? 1
       : streams.reduce((sum, stream, index) => sum + (weights[index] ?? 0) * getScore(stream), 0);
-  const strongestStream = streams.toSorted((a, b) => computeStreamScore(b) - computeStreamScore(a))[0] ?? EMPTY_STREAM;
-  const mostInformativeStream =
-    streams.toSorted(
-      (a, b) => rankLatencyBoundBySlowRequests(b, input.spec) - rankLatencyBoundBySlowRequests(a, input.spec),
-    )[0] ?? EMPTY_STREAM;
+  const findTopStream = (rank: (stream: EvidenceStream) => number): EvidenceStream =>
+    streams.toSorted((a, b) => rank(b) - rank(a))[0] ?? EMPTY_STREAM;
+  const strongestStream = findTopStream(computeStreamScore);
+  const mostInformativeStream = findTopStream((stream) => rankLatencyBoundBySlowRequests(stream, input.spec));
   const slowdown = classifyMetricSlowdown(input, context);
   const meanScore =
     input.state.latencyProfiles === undefined ? 1 : computeMeanLatencyScore(input.state.latencyProfiles);
@@ -202,8 +193,9 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   const capRollbackScore = (odds: number): number =>
     canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting') ? odds : Math.min(1, odds);
   const signals = scoreSignals(input, analysis);
-  const mainWeight = signals.reduce((rest, { scoreWeight }) => rest - scoreWeight, 1);
+  const mainWeight = 1 - sumBy(signals, ({ scoreWeight }) => scoreWeight);
   const mainScore = mainWeight * capHoldScore(addMeanScore(streamsScore));
+  const mainRollbackScore = mainWeight * capRollbackScore(addMeanScore(computeWeightedMean(computeRollbackScore)));
   const strongestSignal = signals.toSorted(
     (a, b) => b.scoreWeight * b.evidenceScore - a.scoreWeight * a.evidenceScore,
   )[0];
@@ -220,14 +212,8 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     streams,
     strongestStream,
     mostInformativeStream,
-    evidenceScore: signals.reduce(
-      (sum, { scoreWeight, evidenceScore }) => sum + scoreWeight * evidenceScore,
-      mainScore,
-    ),
-    rollbackScore: signals.reduce(
-      (sum, { scoreWeight, rollbackScore }) => sum + scoreWeight * rollbackScore,
-      mainWeight * capRollbackScore(addMeanScore(computeWeightedMean(computeRollbackScore))),
-    ),
+    evidenceScore: mainScore + sumBy(signals, (signal) => signal.scoreWeight * signal.evidenceScore),
+    rollbackScore: mainRollbackScore + sumBy(signals, (signal) => signal.scoreWeight * signal.rollbackScore),
     unadjustedScore: mainWeight * capHoldScore(computeWeightedMean(computeUnadjustedScore)),
     obviousFailureStart: canFailRollout(assessment) ? obviousFailure : null,
     assessment,
@@ -301,7 +287,7 @@ const listMainSymptoms = (
 };
 
 const classifyMetricSlowdown = (
-  { spec, state, repairedShares, newPods }: MetricInput,
+  { spec, state, repairedShares, newPods, warmUp }: MetricInput,
   { hasReachedMaxHold }: AnalysisContext,
 ): SlowdownState | null => {
   if (spec.kind !== 'latency' || state.latencyProfiles === undefined) return null;
@@ -311,6 +297,7 @@ const classifyMetricSlowdown = (
     hasPodWarmedUp: hasPodWarmedUp(state),
     hasReachedMaxHold,
     repairedShares,
+    routeFactors: warmUp?.routeFactors,
   });
 };
 
@@ -340,10 +327,7 @@ const areBothVersionsAboveCeiling = (
   return !hasReachedMaxHold && relativeScore < analysis.holdOdds;
 };
 
-/**
- * From this failure ratio on, a version counts as failing every request. If stable fails this often, no canary can be
- * shown to be worse by comparison.
- */
+/** If stable fails this share of its requests, no canary can be shown to be worse by comparison. */
 const TOTAL_FAILURE_RATIO = 0.9;
 
 /**

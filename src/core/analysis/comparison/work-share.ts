@@ -5,6 +5,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { isWorker } from '../../../base/model/worker.ts';
 import { formatCount, formatWeight } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
 import { type EventRate, scoreHigherRate, scorePoissonShortfall } from './poisson.ts';
 import { MIN_EXPECTED_REQUESTS } from './unanswered.ts';
@@ -50,7 +51,7 @@ const MIN_LOG_ODDS_OF_FEWER_RESPONSES = Math.log(100);
 /** Returns the canary's responses if they are fewer, for its weight, than stable's. This also finds a small loss. */
 export const findFewerResponses = (rollout: Rollout, steps: readonly StepTraffic[]): EventRate | null => {
   const canary = measureShare(rollout, steps);
-  const total = steps.reduce((sum, step) => sum + step.canary + step.stable, 0);
+  const total = sumBy(steps, (step) => step.canary + step.stable);
   const stable = { events: total - canary.events, exposure: total - canary.exposure };
   const logOdds = scoreHigherRate(stable, canary, RESPONSE_TOLERANCE);
   return doCountsFollowWeight(rollout) && logOdds >= MIN_LOG_ODDS_OF_FEWER_RESPONSES ? canary : null;

@@ -8,11 +8,12 @@ import type { Control } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
 import { MIN_ERROR_RATE_DIFFERENCE } from '../comparison/backstop.ts';
 import { computeFailureRatio } from '../comparison/evidence.ts';
 import { hasFailureRatioRisen } from '../comparison/poisson.ts';
-import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
+import { measureTimeSpan } from '../service/history.ts';
 import { listPodHistories, sumPeriods } from '../warm-up/pod-history.ts';
 
 /** Returns the control's counts if it fails too often for a warm-up. */
@@ -28,6 +29,9 @@ export const findFailingControl = ({ pods }: Control, metrics: readonly MetricSt
   return null;
 };
 
+/** No warm-up explains this multiple of stable's latency beyond a pod's first requests. */
+export const STALLED_LATENCY_FACTOR = 16;
+
 /** Returns the control's latency, as a multiple of stable's, if that is too high for a warm-up after its first requests. */
 export const findStalledControl = (metrics: readonly MetricState[]): number | null => {
   const levels = metrics.map((metric) => {
@@ -35,16 +39,13 @@ export const findStalledControl = (metrics: readonly MetricState[]): number | nu
     const requests = sumPeriods(periods, 'requests');
     return requests < FIRST_REQUESTS ? 1 : 1 + sumPeriods(periods, 'extraLatency') / requests;
   });
-  return levels.find((level) => level >= RELEVANT_SLOWDOWN.gross ** 2) ?? null;
+  return levels.find((level) => level >= STALLED_LATENCY_FACTOR) ?? null;
 };
 
-const sumRequests = (scrapes: readonly ScrapeReading[]): number =>
-  scrapes.reduce((sum, { requests }) => sum + requests, 0);
+const sumRequests = (scrapes: readonly ScrapeReading[]): number => sumBy(scrapes, ({ requests }) => requests);
 
-export const measureRequestsPerSecond = (scrapes: readonly ScrapeReading[]): number => {
-  const durationMs = Math.max(...scrapes.map(({ to }) => to)) - Math.min(...scrapes.map(({ from }) => from));
-  return durationMs > 0 ? (1000 * sumRequests(scrapes)) / durationMs : 0;
-};
+export const measureRequestsPerSecond = (scrapes: readonly ScrapeReading[]): number =>
+  measureTimeSpan(scrapes) > 0 ? (1_000 * sumRequests(scrapes)) / measureTimeSpan(scrapes) : 0;
 
 /**
  * A control hangs if it serves less than `share` of at least `requests` requests. It has `graceMs` for its first

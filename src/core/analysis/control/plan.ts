@@ -2,12 +2,12 @@
 // at the same weight.
 
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Control } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
-import type { EvidenceSpec } from '../comparison/verdict.ts';
-import { canRecheck } from '../recheck/doubt.ts';
+import { canRecheckMetric } from '../recheck/doubt.ts';
 import { measureRequestsPerSecond } from './harm.ts';
 import { CONTROL_TESTS } from './tests.ts';
 
@@ -17,15 +17,12 @@ const MAX_CONTROLS = 2;
 const listControls = ({ analysis: { rechecks = [] } }: Rollout): readonly Control[] =>
   rechecks.flatMap(({ control }) => (control === undefined || control.wasInterrupted ? [] : control));
 
-export const countRequestsOfOldestPod = ({ analysis }: Rollout): number => {
-  const pods = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
-  return Math.round(Math.max(0, ...pods.map(({ requests }) => requests)));
-};
-
 /** True if a canary pod has served more requests than a control that was still warming up when it ended. */
-const havePodsOutlivedControl = (rollout: Rollout, { warmUp, measured, pods }: Control): boolean =>
-  1 + (warmUp?.extraLatency.at(-1) ?? 0) >= RELEVANT_SLOWDOWN.factor &&
-  countRequestsOfOldestPod(rollout) > (measured?.requests ?? 0) / pods;
+const havePodsOutlivedControl = ({ analysis }: Rollout, { warmUp, measured, pods }: Control): boolean => {
+  const ages = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
+  const wasWarmingUp = 1 + (warmUp?.extraLatency.at(-1) ?? 0) >= RELEVANT_SLOWDOWN.factor;
+  return wasWarmingUp && ages.some(({ requests }) => requests > (measured?.requests ?? 0) / pods);
+};
 
 /** Returns the control for a symptom if the canary's pods have replaced it, and are still comparable with it. */
 export const findControlBeforePods = (rollout: Rollout, symptom: Control['symptom']): Control | null => {
@@ -43,9 +40,7 @@ export const canRunControl = (rollout: Rollout, spec: EvidenceSpec, symptom: Con
   const { target } = rollout.plan;
   const controls = listControls(rollout);
   return (
-    canRecheck(rollout) &&
-    spec.provider === undefined &&
-    !spec.dryRun &&
+    canRecheckMetric(rollout, spec) &&
     getWorkloadKind(target).canarySource === 'created' &&
     (target.wholeRelease?.portChanges ?? []).length === 0 &&
     (rollout.checks.workflows ?? []).every(({ state }) => state === 'passed') &&
@@ -56,9 +51,11 @@ export const canRunControl = (rollout: Rollout, spec: EvidenceSpec, symptom: Con
 };
 
 const findControlledSymptom = (
+  { stage }: Rollout,
   { kind, gate }: EvidenceSpec,
   { verdict: { cause, evidenceScore, recheckCause } }: MetricState,
 ): Control['symptom'] | null => {
+  if (stage.name === 'trickle' && ['no-users', 'unanswered', 'client-errors'].includes(cause ?? '')) return 'silence';
   // A query's threshold applies whatever the cause.
   if (gate !== undefined && evidenceScore === null && recheckCause === undefined) return null;
   if (cause === 'unanswered') return 'missing-responses';
@@ -68,9 +65,9 @@ const findControlledSymptom = (
 
 /** Returns the control for a metric's failed verdict, or null if a control cannot show another cause. */
 export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): Control | null => {
-  const symptom = findControlledSymptom(spec, metric);
+  const symptom = findControlledSymptom(rollout, spec, metric);
   if (symptom === null || !canRunControl(rollout, spec, symptom)) return null;
-  const canary = CONTROL_TESTS[symptom].measureCanary(rollout, metric);
+  const canary = CONTROL_TESTS[symptom].measureCanary(rollout, spec, metric);
   if (canary === null) return null;
   const pods = Math.max(1, rollout.observation?.canary?.replicas ?? 1);
   return {
@@ -79,6 +76,5 @@ export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
     weight: rollout.traffic.desired.canary,
     canary,
     requestsPerSecond: measureRequestsPerSecond(metric.recentScrapes?.readings.canary ?? []),
-    oldestPodRequests: countRequestsOfOldestPod(rollout),
   };
 };

@@ -1,32 +1,46 @@
 // For each symptom that a control can explain: how it is measured in the canary and in the control.
 
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { scoreHigherRate, scorePoissonShortfall } from '../comparison/poisson.ts';
+import { type EventRate, scoreHigherRate, scorePoissonShortfall } from '../comparison/poisson.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { MIN_REQUESTS_FOR_ROUTED_SHARE } from '../comparison/unanswered.ts';
+import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES } from '../counting/trickle-successes.ts';
+import { countRequestsInRange, groupByPod } from '../service/history.ts';
 import { computeLatencyAllowance, findFailuresAtStart, measureWarmUp, NO_WARM_UP } from '../warm-up/allowance.ts';
+import { hasCanaryMissedWarmUp } from '../warm-up/end.ts';
 import { listPodHistories, sumPeriods } from '../warm-up/pod-history.ts';
 import { haveFastPodsSlowedDown } from '../warm-up/trend.ts';
+import { findSlowestRoute, isRouteSlowOnlyInCanary, measureRouteLevels } from './slow-route.ts';
 
 interface ControlReading {
   readonly measured: SymptomLevel;
   /** False while more requests could change the result. */
   readonly isComplete: boolean;
   /** What the service does with any version. Unset if the control lacks the symptom. */
-  readonly explanation?: Pick<Control, 'warmUp' | 'routedShare'>;
+  readonly explanation?: Pick<Control, 'warmUp' | 'routedShare' | 'slowRoute'>;
 }
 
 interface ControlTest {
   /** Returns the canary's level and the requests to match, or null if a control cannot explain this finding. */
-  readonly measureCanary: (rollout: Rollout, metric: MetricState) => SymptomLevel | null;
-  /** The control has had its weight since `since`. Returns null if too few of its requests have been counted. */
-  readonly measureControl: (control: Control, metric: MetricState, since: Ms) => ControlReading | null;
+  readonly measureCanary: (rollout: Rollout, spec: EvidenceSpec, metric: MetricState) => SymptomLevel | null;
+  /** Returns null if too few of the control's requests have been counted. */
+  readonly measureControl: (rollout: Rollout, running: RunningControl) => ControlReading | null;
+}
+
+/** A control, with the metric whose finding it tests. */
+export interface RunningControl {
+  readonly control: Control;
+  readonly spec: EvidenceSpec;
+  readonly metric: MetricState;
 }
 
 const countRequestsOfNewestPod = (metric: MetricState, pods = 1): number => {
@@ -43,11 +57,11 @@ const measureLatency = (metric: MetricState): number => {
 };
 
 const slownessTest: ControlTest = {
-  measureCanary: (_, metric) =>
+  measureCanary: (_rollout, _spec, metric) =>
     haveFastPodsSlowedDown(metric)
       ? null
       : { level: measureLatency(metric), requests: countRequestsOfNewestPod(metric) },
-  measureControl: ({ canary, pods }, metric) => {
+  measureControl: (_, { control: { canary, pods, slowRoute }, metric }) => {
     const warmUp = measureWarmUp('latency', metric);
     if (warmUp === null) return null;
     const measured = { level: measureLatency(metric), requests: countRequests(metric) };
@@ -58,7 +72,12 @@ const slownessTest: ControlTest = {
     const isComplete =
       requestsPerPod >= 2 * Math.max(FIRST_REQUESTS, canary.requests) &&
       listPodHistories(metric).every((periods) => periods.length > 1);
-    return { measured, isComplete, explanation: { warmUp } };
+    const onRoute = slowRoute && measureRouteLevels(metric).get(slowRoute.route);
+    return {
+      measured,
+      isComplete,
+      explanation: { warmUp, ...(onRoute && { slowRoute: { ...slowRoute, measured: onRoute } }) },
+    };
   },
 };
 
@@ -69,12 +88,22 @@ export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_U
   return symptom === 'slowness' ? canary.level / allowedLevel : 1;
 };
 
+/** Returns what a control for slowness must be compared with, from the canary's pods before they are replaced. */
+export const recordCanaryWarmUp = (metric: MetricState): Pick<Control, 'canaryExtraLatency' | 'slowRoute'> => {
+  const [warmUp, slowRoute] = [measureWarmUp('latency', metric), findSlowestRoute(metric)];
+  return { ...(warmUp && { canaryExtraLatency: warmUp.extraLatency }), ...(slowRoute && { slowRoute }) };
+};
+
+/** True if the canary is slow in another way than the control: on another route, or without getting faster. */
+export const isSlownessUnlikeControl = (control: Control): boolean =>
+  hasCanaryMissedWarmUp(control) || isRouteSlowOnlyInCanary(control);
+
 const firstFailuresTest: ControlTest = {
-  measureCanary: (_, metric) => {
+  measureCanary: (_rollout, _spec, metric) => {
     const level = findFailuresAtStart(metric);
     return level === null ? null : { level, requests: countRequestsOfNewestPod(metric) };
   },
-  measureControl: ({ canary, pods }, metric) => {
+  measureControl: (_, { control: { canary, pods }, metric }) => {
     const warmUp = measureWarmUp('counted', metric);
     if (warmUp === null) return null;
     const measured = { level: warmUp.failures, requests: countRequests(metric) };
@@ -90,43 +119,38 @@ const firstFailuresTest: ControlTest = {
 const countConcurrentResponses = ({ recentScrapes }: MetricState, since: Ms) => {
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
   const wholeScrapes = [canary, stable].flatMap((readings) =>
-    [...Map.groupBy(readings, ({ pod }) => pod).values()].map((scrapes) => scrapes.filter(({ from }) => from >= since)),
+    groupByPod(readings).map((scrapes) => scrapes.filter(({ from }) => from >= since)),
   );
   const from = Math.max(...wholeScrapes.map((scrapes) => scrapes[0]?.from ?? 0));
   const to = Math.min(...wholeScrapes.map((scrapes) => scrapes.at(-1)?.to ?? 0));
-  const count = (readings: readonly ScrapeReading[]): number =>
-    readings.reduce((sum, reading) => {
-      const overlapMs = Math.max(0, Math.min(to, reading.to) - Math.max(from, reading.from));
-      return sum + (reading.requests * overlapMs) / Math.max(1, reading.to - reading.from);
-    }, 0);
+  const count = (readings: readonly ScrapeReading[]) =>
+    sumBy(readings, (each) => countRequestsInRange(each, { from, to }));
   return { canary: count(canary), stable: count(stable) };
 };
 
 /** The level is the share of the responses that the weight should yield, and `requests` is their number. */
-const toResponseLevel = (
-  counts: { readonly canary: number; readonly stable: number },
-  weight: number,
-): SymptomLevel => {
+const toResponseLevel = (counts: Readonly<Record<VersionRole, number>>, weight: number): SymptomLevel => {
   const requests = (counts.stable * weight) / (ALL_TRAFFIC - weight);
   return { level: counts.canary / requests, requests };
 };
+
+const toRate = ({ level, requests }: SymptomLevel): EventRate => ({ events: level * requests, exposure: requests });
 
 /** The control's responses must exceed the canary's by this factor, with this log-likelihood ratio. */
 const MORE_RESPONSES = { factor: 1.1, logOdds: Math.log(20) } as const;
 
 const missingResponsesTest: ControlTest = {
-  measureCanary: ({ plan, traffic, record }, metric) => {
+  measureCanary: ({ plan, traffic, record }, _, metric) => {
     const step = metric.traffic?.countsByStep.find((entry) => entry.step === record.steps.length - 1);
     // With sticky sessions, the share of the responses does not follow from the weight.
     const canCompare = !hasStickySessions(plan.target) && traffic.desired.canary < ALL_TRAFFIC;
     const hasFinding = metric.verdict.recheckCause !== undefined && step !== undefined && step.stable > 0;
     return canCompare && hasFinding ? toResponseLevel(step, traffic.desired.canary) : null;
   },
-  measureControl: ({ canary, weight, pods }, metric, since) => {
-    const counts = countConcurrentResponses(metric, since);
+  measureControl: ({ stage }, { control: { canary, weight, pods }, metric }) => {
+    const counts = countConcurrentResponses(metric, stage.verifiedAt ?? stage.since);
     if (counts.stable === 0 || listPodHistories(metric).length < pods) return null;
     const measured = toResponseLevel(counts, weight);
-    const toRate = ({ level, requests }: SymptomLevel) => ({ events: level * requests, exposure: requests });
     // Stable's count is the smaller one at a high weight, and then limits the precision.
     const logOdds =
       scoreHigherRate(toRate(measured), toRate(canary), MORE_RESPONSES.factor) * (1 - weight / ALL_TRAFFIC);
@@ -138,8 +162,27 @@ const missingResponsesTest: ControlTest = {
   },
 };
 
+/** Probes are left in, because both versions get as many, and subtracting them would hide how much the counts vary. */
+const measureSuccesses = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState, since: Ms): SymptomLevel => {
+  const { withProbes, expected } = countTrickleSuccesses(rollout, spec, metric, since);
+  return { level: withProbes / Math.max(1, expected), requests: expected };
+};
+
+/** A trickle is too thin to measure the share that takes the route, so a control that is silent too explains nothing. */
+const silenceTest: ControlTest = {
+  measureCanary: (rollout, spec, metric) => measureSuccesses(rollout, spec, metric, rollout.stage.since),
+  measureControl: (rollout, { control, spec, metric }) => {
+    const measured = measureSuccesses(rollout, spec, metric, rollout.stage.verifiedAt ?? rollout.stage.since);
+    const isAnswered =
+      toRate(measured).events >= MIN_TRICKLE_SUCCESSES &&
+      scoreHigherRate(toRate(measured), toRate(control.canary), MORE_RESPONSES.factor) >= MORE_RESPONSES.logOdds;
+    return isAnswered ? { measured, isComplete: true } : { measured, isComplete: false, explanation: {} };
+  },
+};
+
 export const CONTROL_TESTS: Readonly<Record<Control['symptom'], ControlTest>> = {
   slowness: slownessTest,
   'first-failures': firstFailuresTest,
   'missing-responses': missingResponsesTest,
+  silence: silenceTest,
 };

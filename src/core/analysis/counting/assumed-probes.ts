@@ -8,6 +8,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { ALL_TRAFFIC, type VersionRole } from '../../../base/util/units.ts';
 import { countExpectedRequests } from '../comparison/unanswered.ts';
@@ -43,10 +44,7 @@ const hasFewerRequestsThanProbes = (
   if (new Set(intervals.map(({ pod }) => pod)).size !== 1) return false;
   const runningProbes = probes.filter(({ isStartup, isDelayed }) => !isStartup && !isDelayed);
   const countDueProbes = (ms: Ms): number =>
-    runningProbes.reduce(
-      (sum, { intervalMs }) => sum + Math.max(0, Math.floor(ms / intervalMs - PROBE_DELAY_SHARE)),
-      0,
-    );
+    sumBy(runningProbes, ({ intervalMs }) => Math.max(0, Math.floor(ms / intervalMs - PROBE_DELAY_SHARE)));
   for (const index of intervals.keys()) {
     let [requests, durationMs] = [0, 0];
     for (const interval of intervals.slice(index)) {
@@ -60,12 +58,7 @@ const hasFewerRequestsThanProbes = (
 };
 
 /** Records in the cursors if the canary's sample shows that the app does not count its probes. */
-export const checkAssumedProbes = (
-  rollout: Rollout,
-  cursors: Cursors,
-  signals: Signals | undefined,
-  canary: Sample | undefined,
-): Cursors => {
+export const checkAssumedProbes = (rollout: Rollout, cursors: Cursors, signals?: Signals, canary?: Sample): Cursors => {
   // An app may count the probes of one path, but not of another.
   if (!signals?.hasOnlyReadinessPath || canary === undefined || !isGuessingProbes(signals, cursors)) return cursors;
   const { observation, stage, analysis } = rollout;

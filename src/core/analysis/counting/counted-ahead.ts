@@ -4,6 +4,7 @@
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Series } from '../../../base/model/sample.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { type Cursors, getPodFirstSeenTime, type Increment, isValidCounterValue, sumIncrements } from './increments.ts';
 import { mapSampleSeries } from './new-series.ts';
@@ -36,7 +37,7 @@ export const withZeroStartOfSeriesCountedAhead = (
       );
 
 const sumLatestValues = (series: readonly Series[]): number =>
-  series.reduce((sum, { points }) => sum + (points.findLast(([, value]) => isValidCounterValue(value))?.[1] ?? 0), 0);
+  sumBy(series, ({ points }) => points.findLast(([, value]) => isValidCounterValue(value))?.[1] ?? 0);
 
 /** Returns the fraction of each scrape's increase that remains once the first `overlap` requests are removed. */
 const listRemainingFractions = (increments: readonly Increment[], overlap: number): ReadonlyMap<Ms, number> => {

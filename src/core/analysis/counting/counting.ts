@@ -4,8 +4,10 @@ import type { VersionStatus } from '../../../base/model/observation.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
+import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { addRequestCounts } from '../comparison/evidence.ts';
+import { groupByPod } from '../service/history.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
 import { withoutRequestsCountedAhead, withZeroStartOfSeriesCountedAhead } from './counted-ahead.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';
@@ -16,14 +18,13 @@ import {
   type CountingGap,
   type Cursors,
   detectCountingGap,
-  type ExtractedIncrements,
   extractCounterIncrements,
   findCounterDrops,
   getPodFirstSeenTime,
-  type IncrementOptions,
   resumeRestartedCounters,
 } from './increments.ts';
 import type { NewSeriesOptions } from './new-series.ts';
+import { getLastPointTime } from './new-series.ts';
 import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
 import { type CounterSample, groupSeriesByRole, mergeIncrementsByScrape, type SeriesGroup } from './scrape-counts.ts';
 import type { StableUpdateWindow } from './stable-update.ts';
@@ -54,7 +55,7 @@ export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
   readonly counterGap: CountingGap;
   /** True if a new series began with requests, which `readings` then lack. */
   readonly hasUnreadFirstValues?: boolean;
-  readonly failuresByPod: Readonly<Record<string, number>>;
+
   /** The pods whose counters decreased although they did not restart. */
   readonly podsWithCounterDrop: readonly string[];
 }
@@ -111,63 +112,60 @@ export const countVersionRequests = (
   const { version, countFrom, stepSince = countFrom, analysedSince = countFrom, latencyBounds, signals } = options;
   const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, countFrom);
   const groups = groupSeriesByRole(sample);
-  const decreases = classifyCounterDecreases(metric, groups, options);
-  const extracted = extractIncrementsOfAllSeries(
-    metric.cursors,
-    groups,
-    { ...options, podKeyPrefix: `pod|${version}`, decreasesByPod: decreases },
-    version,
-  );
-  const { increments, ...progress } = withoutRequestsCountedAhead(metric, sample, {
-    increments: extracted.sides.map((side) => side.increments),
-    cursors: extracted.cursors,
+  const decreasesByPod = classifyCounterDecreases(metric, groups, options);
+  let extractedUntil = metric.cursors;
+  const extracted = groups.map(({ role, series }) => {
+    const own = { ...options, keyPrefix: `${role}|${version}`, podKeyPrefix: `pod|${version}`, decreasesByPod };
+    const result = extractCounterIncrements(resumeRestartedCounters(extractedUntil, series, own), series, own);
+    extractedUntil = result.cursors;
+    return result;
   });
+  const poll = { increments: extracted.map((group) => group.increments), cursors: extractedUntil };
+  const { increments, ...progress } = withoutRequestsCountedAhead(metric, sample, poll);
   const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
   const converted = mergeIncrementsByScrape(sample, increments, { latencyBounds, signals, listedRoutes });
   const { generatedRequests, kind } = sample;
-  const load = { version, signals, generatedRequests: generatedRequests ?? [], series: groups[0]?.series ?? [] };
-  const userTraffic = withoutGeneratedLoad(converted.readings, progress.cursors, {
-    ...load,
+  const series = groups[0]?.series ?? [];
+  const load = {
+    version,
+    signals,
+    generatedRequests: generatedRequests ?? [],
+    series,
     isHistogram: kind === 'buckets',
-  });
-  const { readings, cursors, assumedScrapes } = withoutProbeRequests(
-    userTraffic.readings,
-    userTraffic.cursors,
-    options,
-  );
-  const totalCounts = sumUserCounts(readings);
-  const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
+  };
+  const users = withoutGeneratedLoad(converted.readings, progress.cursors, load);
+  const { readings, cursors, assumedScrapes } = withoutProbeRequests(users.readings, users.cursors, options);
+  const scrapes = listLatestScrapeTimes(series, options.scrapeMs);
   // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
   // left out if they may come from the `load` input's generated requests.
-  const [started = 0, failed = 0] = extracted.sides.map((group) => group.sumOfFirstValues);
-  const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
+  const [started = 0, failed = 0] = extracted.map((group) => group.sumOfFirstValues);
+  let totals = sumUserCounts(readings);
+  if (signals === undefined && generatedRequests === undefined)
+    totals = addRequestCounts(totals, { requests: started, failures: kind === 'counters' ? failed : 0 });
   return {
     ...progress,
     cursors,
-    suspectedResets: trackUnexplainedCounterDrops(metric, decreases, options),
-    restartFingerprints: recordContainerInstanceAfterReset(metric, decreases, options),
+    suspectedResets: trackUnexplainedCounterDrops(metric, decreasesByPod, options),
+    restartFingerprints: recordContainerInstanceAfterReset(metric, decreasesByPod, options),
     readings,
-    analysedReadings: readings.filter(
-      (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
-    ),
+    analysedReadings: readings.filter((each) => each.to > analysedSince && shouldAnalyseScrape(each, cursors, options)),
     listedRoutes: converted.routes,
     stepCounts: sumUserCounts(readings.filter(({ to }) => to > stepSince)),
-    totals:
-      signals === undefined && generatedRequests === undefined
-        ? addRequestCounts(totalCounts, firstScrapeCounts)
-        : totalCounts,
+    totals,
     assumedScrapes,
     scrapedPodCount: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
     hasUnreadFirstValues: started > 0,
-    counterGap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
+    counterGap: detectCountingGap(metric.cursors, cursors, series, {
       keyPrefix: `requests|${version}`,
-      decreasesByPod: decreases,
+      decreasesByPod,
     }),
-    failuresByPod: latencyBounds[0] === null ? sumFailuresByPod(readings) : {},
-    podsWithCounterDrop: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
+    podsWithCounterDrop: listPodsWithDecrease(decreasesByPod, 'drop'),
   };
 };
+
+const listPodsWithDecrease = (decreases: CounterDecreasesByPod, kind: CounterDecrease): readonly string[] =>
+  [...decreases].flatMap(([pod, decrease]) => (decrease === kind ? [pod] : []));
 
 /**
  * Forgets the last processed point of each deleted series, unless it is newer than the deletion. `ends` maps series ids
@@ -194,8 +192,8 @@ export const sumScrapedCounts = (
   readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
   stream = 0,
 ): RequestCounts => ({
-  requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),
-  failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
+  requests: sumBy(readings, ({ requests, failures }) => (stream < failures.length ? requests : 0)),
+  failures: sumBy(readings, ({ failures }) => failures[stream] ?? 0),
 });
 
 export const sumUserCounts = (readings: readonly ScrapeReading[], stream = 0): UserCounts => {
@@ -209,38 +207,30 @@ const classifyCounterDecreases = (
   groups: readonly SeriesGroup[],
   options: CountingOptions,
 ): CounterDecreasesByPod => {
-  const { version, countFrom } = options;
-  const counterGroups = groups.filter(({ role }) => role !== 'sums');
-  const drops = counterGroups.flatMap(({ role, series }) =>
+  const { version, countFrom, mayRouterResetCounters, scrapeMs } = options;
+  const counters = groups.filter(({ role }) => role !== 'sums');
+  const drops = counters.flatMap(({ role, series }) =>
     findCounterDrops(metric.cursors, series, { keyPrefix: `${role}|${version}`, countFrom }),
   );
-  const classify = (pod: string): CounterDecrease => {
-    const deep = hasCounterDroppedByHalf(drops, pod);
-    if (deep && options.mayRouterResetCounters === true && isResetByRouter(counterGroups, drops, pod, options.scrapeMs))
-      return 'reset';
-    const hasSustainedDrop = drops.some((drop) => drop.pod === pod && drop.hasSustainedDrop);
-    return classifyPodCounterDecrease(metric, pod, { deep, isTold: hasSustainedDrop }, options);
-  };
-  return new Map([...new Set(drops.map(({ pod }) => pod))].map((pod) => [pod, classify(pod)]));
+  const decreases = new Map<string, CounterDecrease>();
+  for (const [pod, own] of Map.groupBy(drops, (drop) => drop.pod)) {
+    const series = counters.flatMap((group) => group.series.filter((each) => (each.pod ?? '') === pod));
+    const isReset = mayRouterResetCounters && isResetByRouter(series, own, scrapeMs);
+    decreases.set(pod, isReset ? 'reset' : classifyPodDecrease(metric, pod, own, options));
+  }
+  return decreases;
 };
 
 /**
  * A router deletes all counters of a version together, and each returns with its next request. So either the counter
- * that dropped has missed a scrape, or no larger one is left. Prometheus replicas that disagree cause neither.
+ * that dropped has missed a scrape, or it has dropped far and no larger one is left. Prometheus replicas that disagree cause neither.
  */
-const isResetByRouter = (
-  groups: readonly SeriesGroup[],
-  drops: readonly CounterDrop[],
-  pod: string,
-  scrapeMs: Ms,
-): boolean => {
-  const podDrops = drops.filter((drop) => drop.pod === pod);
-  if (podDrops.some(({ gapMs }) => gapMs > 1.5 * scrapeMs)) return true;
-  const largestDropped = Math.max(...podDrops.map(({ valueBefore }) => valueBefore));
-  const podSeries = groups.flatMap(({ series }) => series).filter((series) => (series.pod ?? '') === pod);
-  const lastPoints = podSeries.flatMap(({ points }) => points.slice(-1));
-  const lastScrapeAt = lastPoints.reduce((latest, [at]) => Math.max(latest, at), 0);
-  return lastPoints.every(([at, value]) => value <= largestDropped || lastScrapeAt - at > scrapeMs / 2);
+const isResetByRouter = (series: readonly Series[], drops: readonly CounterDrop[], scrapeMs: Ms): boolean => {
+  if (drops.some(({ gapMs }) => gapMs > 1.5 * scrapeMs)) return true;
+  const [largestDropped, lastScrapeAt] = [maxBy(drops, ({ valueBefore }) => valueBefore), getLastPointTime(series)];
+  const isGone = ([at, value]: readonly [Ms, number]): boolean =>
+    value <= largestDropped || lastScrapeAt - at > scrapeMs / 2;
+  return hasDroppedByHalf(drops) && series.flatMap(({ points }) => points.slice(-1)).every(isGone);
 };
 
 /**
@@ -248,52 +238,19 @@ const isResetByRouter = (
  * recognised by their old scrapes. Pod names cannot be used, because a recent release of the same version has the same
  * pod template hash.
  */
-const listLatestScrapeTimes = (
-  series: readonly Series[],
-  { scrapeMs }: Pick<CountingOptions, 'scrapeMs'>,
-): readonly Ms[] => {
-  const lastScrapeByPod = new Map<string | null, Ms>();
-  for (const { pod, points } of series)
-    lastScrapeByPod.set(pod, Math.max(lastScrapeByPod.get(pod) ?? 0, points.at(-1)?.[0] ?? 0));
-  const newest = Math.max(0, ...lastScrapeByPod.values());
-  return [...lastScrapeByPod.values()].filter((at) => newest - at <= MAX_SCRAPE_INTERVALS_APART * scrapeMs);
+const listLatestScrapeTimes = (series: readonly Series[], scrapeMs: Ms): readonly Ms[] => {
+  const times = groupByPod(series).map(getLastPointTime);
+  const oldest = getLastPointTime(series) - MAX_SCRAPE_INTERVALS_APART * scrapeMs;
+  return times.filter((at) => at >= oldest);
 };
 
-const extractIncrementsOfAllSeries = (
-  initialCursors: Cursors,
-  groups: readonly SeriesGroup[],
-  options: Omit<IncrementOptions, 'keyPrefix'>,
-  version: VersionRole,
-): { readonly cursors: Cursors; readonly sides: readonly ExtractedIncrements[] } => {
-  let cursors = initialCursors;
-  const sides: ExtractedIncrements[] = [];
-  for (const { role, series } of groups) {
-    const groupOptions = { ...options, keyPrefix: `${role}|${version}` };
-    const resumedCursors = resumeRestartedCounters(cursors, series, groupOptions);
-    const increments = extractCounterIncrements(resumedCursors, series, groupOptions);
-    cursors = increments.cursors;
-    sides.push(increments);
-  }
-  return { cursors, sides };
+/** A scrape is not analysed during `ignore-first`, nor if it may include requests to stable's old version. */
+const shouldAnalyseScrape = ({ pod, from, to }: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean => {
+  const { version, ignoreFirstMs, stableUpdate } = options;
+  const firstSeenAt = getPodFirstSeenTime(cursors, `pod|${version}`, pod) ?? 0;
+  if (ignoreFirstMs > 0 && to <= firstSeenAt + ignoreFirstMs) return false;
+  return stableUpdate == null || from >= stableUpdate.to || (pod !== null && firstSeenAt > stableUpdate.from);
 };
-
-const isInIgnoreFirstPeriod = (
-  { pod, to }: ScrapeReading,
-  cursors: Cursors,
-  { version, ignoreFirstMs }: CountingOptions,
-): boolean => ignoreFirstMs > 0 && to <= (getPodFirstSeenTime(cursors, `pod|${version}`, pod) ?? 0) + ignoreFirstMs;
-
-const mayScrapeIncludeOldVersion = (
-  { pod, from }: ScrapeReading,
-  cursors: Cursors,
-  { version, stableUpdate }: CountingOptions,
-): boolean =>
-  stableUpdate != null &&
-  from < stableUpdate.to &&
-  (pod === null || (getPodFirstSeenTime(cursors, `pod|${version}`, pod) ?? 0) <= stableUpdate.from);
-
-const shouldAnalyseScrape = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean =>
-  !isInIgnoreFirstPeriod(reading, cursors, options) && !mayScrapeIncludeOldVersion(reading, cursors, options);
 
 /**
  * Counts the canary pods that were scraped more than once. The number of ready pods would be too high, because a new
@@ -306,45 +263,37 @@ export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
   return listCursorTimes('pod').filter((since) => since < newest).length;
 };
 
-const sumFailuresByPod = (readings: readonly ScrapeReading[]): Readonly<Record<string, number>> => {
-  const failuresByPod = new Map<string, number>();
-  for (const {
-    pod,
-    failures: [failed = 0],
-  } of readings)
-    if (pod !== null && failed > 0) failuresByPod.set(pod, (failuresByPod.get(pod) ?? 0) + failed);
-  return Object.fromEntries(failuresByPod);
-};
-
 /**
  * A restarted counter is assumed to drop below half of its previous value. A smaller drop indicates a lagging metrics
  * provider.
  */
-const hasCounterDroppedByHalf = (drops: readonly CounterDrop[], pod: string): boolean => {
-  const podDrops = drops.filter((drop) => drop.pod === pod);
-  const sumDrops = (getValue: (drop: CounterDrop) => number): number =>
-    podDrops.reduce((sum, drop) => sum + getValue(drop), 0);
-  return sumDrops(({ valueAfter }) => valueAfter) * 2 < sumDrops(({ valueBefore }) => valueBefore);
-};
+const hasDroppedByHalf = (drops: readonly CounterDrop[]): boolean =>
+  2 * sumBy(drops, ({ valueAfter }) => valueAfter) < sumBy(drops, ({ valueBefore }) => valueBefore);
 
 /**
  * Classifies why a pod's counter decreased. A restart can only be confirmed by a pod status that was read after the
  * decrease.
  */
-const classifyPodCounterDecrease = (
+const classifyPodDecrease = (
   metric: MetricState,
   pod: string,
-  { deep, isTold }: { readonly deep: boolean; readonly isTold: boolean },
-  { version, podStatus, podStatusAt }: CountingOptions,
+  drops: CounterDrop[],
+  options: CountingOptions,
 ): CounterDecrease => {
+  const { version, podStatus, podStatusAt } = options;
   const doubt = metric.suspectedResets.find((candidate) => candidate.pod === pod && candidate.version === version);
-  const restartFingerprints = podStatus?.restartFingerprints ?? null;
-  if (doubt === undefined || restartFingerprints === null || podStatusAt <= doubt.since) return 'wait';
-  const life = Object.hasOwn(restartFingerprints, pod) ? restartFingerprints[pod] : undefined;
-  const countedLife = metric.restartFingerprints[buildVersionPodKey(version, pod)];
-  if (deep && life !== undefined && countedLife !== undefined && life !== countedLife) return 'reset';
-  return isTold ? 'restart' : 'drop';
+  if (doubt === undefined || podStatus?.restartFingerprints == null || podStatusAt <= doubt.since) return 'wait';
+  const [life, countedLife] = [
+    findContainerLife(podStatus, pod),
+    metric.restartFingerprints[buildVersionPodKey(version, pod)],
+  ];
+  if (hasDroppedByHalf(drops) && life !== undefined && countedLife !== undefined && life !== countedLife)
+    return 'reset';
+  return drops.some(({ hasSustainedDrop }) => hasSustainedDrop) ? 'restart' : 'drop';
 };
+
+const findContainerLife = (status: VersionStatus | null, pod: string): string | undefined =>
+  Object.hasOwn(status?.restartFingerprints ?? {}, pod) ? status?.restartFingerprints?.[pod] : undefined;
 
 const buildVersionPodKey = (version: VersionRole, pod: string): string => `${version}|${pod}`;
 
@@ -353,19 +302,12 @@ const trackUnexplainedCounterDrops = (
   decreases: CounterDecreasesByPod,
   { version, now }: CountingOptions,
 ): readonly SuspectedCounterReset[] => {
-  const otherVersionDoubts = metric.suspectedResets.filter((candidate) => candidate.version !== version);
-  const undecidedPods = [...decreases].flatMap(([pod, decrease]) => (decrease === 'wait' ? [pod] : []));
-  return [
-    ...otherVersionDoubts,
-    ...undecidedPods.map(
-      (pod) =>
-        metric.suspectedResets.find((candidate) => candidate.version === version && candidate.pod === pod) ?? {
-          version,
-          pod,
-          since: now,
-        },
-    ),
-  ];
+  const others = metric.suspectedResets.filter((reset) => reset.version !== version);
+  const own = listPodsWithDecrease(decreases, 'wait').map((pod) => {
+    const since = metric.suspectedResets.find((reset) => reset.version === version && reset.pod === pod)?.since;
+    return { version, pod, since: since ?? now };
+  });
+  return [...others, ...own];
 };
 
 /**
@@ -377,16 +319,13 @@ const recordContainerInstanceAfterReset = (
   decreases: CounterDecreasesByPod,
   { version, podStatus }: CountingOptions,
 ): MetricState['restartFingerprints'] => {
-  const restartFingerprints = podStatus?.restartFingerprints ?? {};
-  const newLives = [...decreases].flatMap(([pod, decrease]) => {
-    const key = buildVersionPodKey(version, pod);
-    const life = Object.hasOwn(restartFingerprints, pod) ? restartFingerprints[pod] : undefined;
-    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && metric.restartFingerprints[key] === undefined);
-    return shouldRecord && life !== undefined ? [[key, life] as const] : [];
-  });
-  return newLives.length === 0
-    ? metric.restartFingerprints
-    : { ...metric.restartFingerprints, ...Object.fromEntries(newLives) };
+  const lives = { ...metric.restartFingerprints };
+  for (const [pod, decrease] of decreases) {
+    const [key, life] = [buildVersionPodKey(version, pod), findContainerLife(podStatus, pod)];
+    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && lives[key] === undefined);
+    if (shouldRecord && life !== undefined) lives[key] = life;
+  }
+  return lives;
 };
 
 /**
@@ -400,12 +339,11 @@ export const recordContainers = (
   restartFingerprints: VersionStatus['restartFingerprints'],
 ): MetricState => {
   if (restartFingerprints === null || metric.streams.length === 0) return metric;
-  const newLives = Object.entries(restartFingerprints).flatMap(([pod, life]) => {
+  const lives = { ...metric.restartFingerprints };
+  for (const [pod, life] of Object.entries(restartFingerprints)) {
     const key = buildVersionPodKey(version, pod);
-    const isAlreadyCounted =
-      metric.restartFingerprints[key] !== undefined &&
-      getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) !== null;
-    return isAlreadyCounted ? [] : [[key, life] as const];
-  });
-  return { ...metric, restartFingerprints: { ...metric.restartFingerprints, ...Object.fromEntries(newLives) } };
+    if (lives[key] === undefined || getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) === null)
+      lives[key] = life;
+  }
+  return { ...metric, restartFingerprints: lives };
 };

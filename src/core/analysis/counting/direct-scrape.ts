@@ -1,6 +1,7 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 
 /** The interval at which pods are scraped directly, in addition to the metrics provider's scrapes. */
@@ -30,5 +31,5 @@ export const countScrapesPerPod = (readings: readonly ScrapeReading[], scrapeMs:
     if (scrapeMs === null) return scrapes.length;
     const spans = scrapes.map(([to, scrapeReadings]) => to - Math.max(...scrapeReadings.map(({ from }) => from)));
     // The 5% margin allows for scrapes that arrive slightly early.
-    return spans.reduce((sum, ms) => sum + Math.min(1, (1.05 * ms) / scrapeMs), 0);
+    return sumBy(spans, (ms) => Math.min(1, (1.05 * ms) / scrapeMs));
   });

@@ -9,7 +9,14 @@ import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { forgetDeletedSeries } from './counting.ts';
 import type { SampleLookup } from './metric-state.ts';
-import { listRequestSeries, mapSampleSeries, wasPodScrapedBetween, withAppPodNames } from './new-series.ts';
+import {
+  filterSampleSeries,
+  getLastPointTime,
+  listRequestSeries,
+  mapSampleSeries,
+  wasPodScrapedBetween,
+  withAppPodNames,
+} from './new-series.ts';
 
 /** A series without a point for this many scrape intervals has missed a scrape. */
 const MAX_SCRAPE_GAP_INTERVALS = 1.5;
@@ -45,12 +52,8 @@ export const excludeEarlierCanarySamples = (
   let { cursors } = metric;
   for (const sample of samples) {
     const { version } = sample;
-    const ends = findDeletedSeriesEnds(sample, {
-      version,
-      firstStepAt,
-      scrapeMs: plan.timings.counterIntervalMs,
-      requestSeries,
-    });
+    const scrapeMs = plan.timings.counterIntervalMs;
+    const ends = findDeletedSeriesEnds(sample, { version, firstStepAt, scrapeMs, requestSeries });
     cursors = forgetDeletedSeries(cursors, sample, ends);
     samplesByVersion.set(version, ends.size === 0 ? sample : removeDeletedSeriesPoints(sample, ends));
   }
@@ -59,7 +62,7 @@ export const excludeEarlierCanarySamples = (
 
 /** Returns the time of the last old point of each deleted series, by id. All buckets of a histogram share one id. */
 const findDeletedSeriesEnds = (sample: Sample, context: ScrapeContext): ReadonlyMap<string, Ms> => {
-  const newest = context.requestSeries.reduce((latest, { points }) => Math.max(latest, points.at(-1)?.[0] ?? 0), 0);
+  const newest = getLastPointTime(context.requestSeries);
   const ends = new Map<string, Ms>();
   for (const series of listCounterSeries(sample)) {
     const end = findDeletedSeriesEnd(series, newest, context);
@@ -73,11 +76,8 @@ const listCounterSeries = (sample: Sample): readonly Series[] => {
   return sample.kind === 'buckets' ? sample.buckets : [];
 };
 
-const findDeletedSeriesEnd = (
-  { pod, points }: Series,
-  newest: Ms,
-  { version, firstStepAt, scrapeMs, requestSeries }: ScrapeContext,
-): Ms | null => {
+const findDeletedSeriesEnd = ({ pod, points }: Series, newest: Ms, context: ScrapeContext): Ms | null => {
+  const { version, firstStepAt, scrapeMs, requestSeries } = context;
   const atStart = points.findLast(([at]) => at <= firstStepAt);
   if (atStart === undefined) return null;
   // Traefik exports a deleted series for one more scrape, and that scrape may come just after the rollout's start.
@@ -104,10 +104,7 @@ const removeDeletedSeriesPoints = (sample: Sample, ends: ReadonlyMap<string, Ms>
     const end = ends.get(series.id);
     return end === undefined ? series : { ...series, points: series.points.filter(([at]) => at > end) };
   });
-  const hasPoints = ({ points }: Series): boolean => points.length > 0;
-  if (!listRequestSeries(trimmed).some(hasPoints))
-    return { metric: sample.metric, version: sample.version, kind: 'no-data', why: 'empty' };
-  if (trimmed.kind === 'counters')
-    return { ...trimmed, requests: trimmed.requests.filter(hasPoints), failures: trimmed.failures.filter(hasPoints) };
-  return trimmed.kind === 'buckets' ? { ...trimmed, buckets: trimmed.buckets.filter(hasPoints) } : trimmed;
+  const remaining = filterSampleSeries(trimmed, ({ points }) => points.length > 0);
+  if (listRequestSeries(remaining).length > 0) return remaining;
+  return { metric: sample.metric, version: sample.version, kind: 'no-data', why: 'empty' };
 };

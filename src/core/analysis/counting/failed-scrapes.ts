@@ -8,10 +8,7 @@ import type { Ms } from '../../../base/util/units.ts';
  * Returns the time of each canary target's last recent scrape, by pod. Pods with large responses are scraped in turn,
  * and so less often than planned. The time is later by that delay, so that such a pod does not look overdue.
  */
-export const listLastCanaryScrapes = (
-  { plan }: Rollout,
-  { recentScrapes }: MetricState,
-): ReadonlyMap<string | null, Ms> => {
+export const listLastCanaryScrapes = ({ plan }: Rollout, { recentScrapes }: MetricState): Map<string | null, Ms> => {
   const scrapesByPod = Map.groupBy(recentScrapes?.readings.canary ?? [], ({ pod }) => pod);
   const lastScrapes = new Map<string | null, Ms>();
   for (const [pod, scrapes] of scrapesByPod) {

@@ -4,12 +4,14 @@
 import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { GeneratedRequest } from '../../../base/model/load.ts';
-import { listCountedRoutes, type ScrapeReading } from '../../../base/model/readings.ts';
+import { getRouteCount, listCountedRoutes, type ScrapeReading } from '../../../base/model/readings.ts';
 import type { Series } from '../../../base/model/sample.ts';
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { isHttpStatusOrZero } from '../../../base/promql/statuses.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import type { Cursors } from './increments.ts';
+import { getLastPointTime } from './new-series.ts';
 
 interface GeneratedLoadOptions {
   readonly version: VersionRole;
@@ -44,17 +46,11 @@ const detectWhetherLoadIsCounted = (
   { version, generatedRequests, series }: GeneratedLoadOptions,
 ): void => {
   if (version !== 'canary' || memory[IS_LOAD_COUNTED_KEY] !== undefined) return;
-  for (const [pod, podSeries] of Map.groupBy(series, (candidate) => candidate.pod)) {
-    const lastPoints = podSeries.flatMap(({ points }) => points.slice(-1));
-    const at = Math.max(0, ...lastPoints.map(([time]) => time));
-    const sentCount =
-      generatedRequests.findLast((request) => request.pod === pod && request.at <= at - CLOCK_SKEW_MS)
-        ?.sequenceNumber ?? 0;
-    if (sentCount >= MIN_REQUESTS_TO_DETECT_COUNTING)
-      memory[IS_LOAD_COUNTED_KEY] ??= [
-        at,
-        Number(lastPoints.reduce((sum, [, value]) => sum + value, 0) > sentCount / 2),
-      ];
+  for (const [pod, own] of Map.groupBy(series, (candidate) => candidate.pod)) {
+    const at = getLastPointTime(own);
+    const lastSent = generatedRequests.findLast((request) => request.pod === pod && request.at <= at - CLOCK_SKEW_MS);
+    const [sent, counted] = [lastSent?.sequenceNumber ?? 0, sumBy(own, ({ points }) => points.at(-1)?.[1] ?? 0)];
+    if (sent >= MIN_REQUESTS_TO_DETECT_COUNTING) memory[IS_LOAD_COUNTED_KEY] ??= [at, Number(counted > sent / 2)];
   }
 };
 
@@ -68,14 +64,13 @@ const matchesRouteTemplate = (route: string, path: string): boolean => {
 };
 
 const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly string[] => {
-  const routes = listCountedRoutes(counts).toSorted(
-    (a, b) => (counts[toCountKey(REQUESTS_KEY, b)] ?? 0) - (counts[toCountKey(REQUESTS_KEY, a)] ?? 0),
-  );
+  const countRequests = (route: string): number => getRouteCount(counts, REQUESTS_KEY, route);
+  const routes = listCountedRoutes(counts).toSorted((a, b) => countRequests(b) - countRequests(a));
   const matchingRoutes = routes.includes(path) ? [path] : routes.filter((route) => matchesRouteTemplate(route, path));
   return matchingRoutes.length > 0 ? matchingRoutes : routes;
 };
 
-const subtractGeneratedRequestsFromCounters = (
+const subtractFromCounters = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string,
@@ -91,12 +86,8 @@ const subtractGeneratedRequestsFromCounters = (
   counts[toCountKey(REQUESTS_KEY, route)] = getCount(REQUESTS_KEY) - amount;
   if (label !== undefined) counts[toCountKey(label, route)] = getCount(label) - amount;
   if (failures > 0) counts[toCountKey(FAILED_KEY, route)] = getCount(FAILED_KEY) - failures;
-  return {
-    ...reading,
-    requests: reading.requests - amount,
-    failures: reading.failures.map((n) => n - failures),
-    counts,
-  };
+  const requests = reading.requests - amount;
+  return { ...reading, requests, failures: reading.failures.map((count) => count - failures), counts };
 };
 
 /**
@@ -137,7 +128,7 @@ const subtractGeneratedLoadFromScrape = (
     for (const route of listRoutesForPath(rest, path)) {
       const next = isHistogram
         ? subtractFromHistogram(rest, toSubtract, route)
-        : subtractGeneratedRequestsFromCounters(rest, toSubtract, route, status);
+        : subtractFromCounters(rest, toSubtract, route, status);
       [toSubtract, rest] = [toSubtract - (rest.requests - next.requests), next];
     }
     // Requests that were sent close to the scrape time may only appear in the next scrape.
@@ -156,10 +147,6 @@ export const withoutGeneratedLoad = (
   const memory: PollMemory = { ...cursors };
   detectWhetherLoadIsCounted(memory, options);
   const isCounted = memory[IS_LOAD_COUNTED_KEY]?.[1] !== 0;
-  return {
-    readings: isCounted
-      ? readings.map((reading) => subtractGeneratedLoadFromScrape(reading, memory, options))
-      : readings,
-    cursors: memory,
-  };
+  const subtract = (reading: ScrapeReading) => subtractGeneratedLoadFromScrape(reading, memory, options);
+  return { readings: isCounted ? readings.map(subtract) : readings, cursors: memory };
 };

@@ -1,4 +1,5 @@
 import type { Series } from '../../../base/model/sample.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 
 /** The increase of one counter between two consecutive points. */
@@ -39,7 +40,7 @@ export interface IncrementOptions {
   readonly isNew?: (series: Series) => boolean;
   /**
    * If set, the first value of a new series is counted as requests that arrived after this time. If unset, that value
-   * is only added to `ExtractedIncrements.sumOfFirstValues`.
+   * is only added to `sumOfFirstValues`.
    */
   readonly firstValueSince?: Ms | undefined;
 }
@@ -51,16 +52,6 @@ export interface IncrementOptions {
  */
 export type CounterDecrease = 'reset' | 'restart' | 'drop' | 'wait';
 export type CounterDecreasesByPod = ReadonlyMap<string, CounterDecrease>;
-
-export interface ExtractedIncrements {
-  readonly increments: readonly Increment[];
-  /**
-   * The sum of the first values of series that began in this rollout, unless those values were already counted as
-   * increments.
-   */
-  readonly sumOfFirstValues: number;
-  readonly cursors: Cursors;
-}
 
 /**
  * Extracts the increments of cumulative counters since the last poll. Unlike Prometheus's `rate`, this does not
@@ -76,7 +67,7 @@ export const extractCounterIncrements = (
   cursors: Cursors,
   series: readonly Series[],
   options: IncrementOptions,
-): ExtractedIncrements => {
+): { readonly increments: readonly Increment[]; readonly sumOfFirstValues: number; readonly cursors: Cursors } => {
   const next: Record<string, Point> = { ...cursors, ...recordNewPodsFirstSeen(cursors, series, options) };
   const increments: Increment[] = [];
   let sumOfFirstValues = 0;
@@ -111,12 +102,6 @@ export const extractCounterIncrements = (
 
 type Point = readonly [at: Ms, value: number];
 
-interface CounterProgress {
-  readonly increments: readonly Omit<Increment, 'pod' | 'seriesId'>[];
-  readonly lastPoint: Point;
-  readonly lowSince: Ms | null;
-}
-
 /**
  * If a counter stays below its previous maximum for this long, the cause is not a lagging Prometheus replica. Either a
  * process in the pod has restarted, or the series is a sum over pods and one of them has.
@@ -127,12 +112,7 @@ const MAX_LAGGING_MS: Ms = 60_000;
  * Counts only those increases of a counter that no later point takes back. Two Prometheus replicas with different
  * clocks can make one counter appear to rise and fall. The same rise would otherwise be counted repeatedly.
  */
-const countMonotonicIncreases = (
-  from: Point,
-  points: Series['points'],
-  initialLowSince: Ms | null,
-  scrapeMs: Ms,
-): CounterProgress => {
+const countMonotonicIncreases = (from: Point, points: Series['points'], initialLowSince: Ms | null, scrapeMs: Ms) => {
   const levels = points.map(([, value]) => value);
   for (let index = levels.length - 2; index >= 0; index -= 1)
     levels[index] = Math.min(levels[index] ?? 0, levels[index + 1] ?? 0);
@@ -156,7 +136,7 @@ const countMonotonicIncreases = (
 /**
  * For a counter that was reset to zero, counts the increases before the first drop and everything since the last drop.
  */
-const countIncreasesAcrossReset = (from: Point, points: Series['points']): CounterProgress => {
+const countIncreasesAcrossReset = (from: Point, points: Series['points']) => {
   const allPoints = [from, ...points];
   const dropIndexes = allPoints.flatMap(([, value], index) =>
     value < (allPoints[index - 1]?.[1] ?? 0) ? [index] : [],
@@ -220,13 +200,9 @@ export const findCounterDrops = (
     const index = newPoints.findIndex(([, value], at) => value < (newPoints[at - 1]?.[1] ?? 0));
     const [before, after] = [newPoints[index - 1], newPoints[index]];
     if (before === undefined || after === undefined) continue;
-    drops.push({
-      pod: pod ?? '',
-      valueBefore: before[1],
-      valueAfter: after[1],
-      gapMs: after[0] - before[0],
-      hasSustainedDrop: findCounterRestartPoint(points, cursor) !== null,
-    });
+    const [valueBefore, valueAfter, gapMs] = [before[1], after[1], after[0] - before[0]];
+    const hasSustainedDrop = findCounterRestartPoint(points, cursor) !== null;
+    drops.push({ pod: pod ?? '', valueBefore, valueAfter, gapMs, hasSustainedDrop });
   }
   return drops;
 };
@@ -279,15 +255,12 @@ export const getPodFirstSeenTime = (cursors: Cursors, podScope: string, pod: str
  * arbitrary.
  */
 const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], options: IncrementOptions): Cursors => {
-  const firstSeenByPod: Record<string, readonly [Ms, number]> = {};
+  const firstSeenByPod: Record<string, Point> = {};
   for (const currentSeries of series) {
     const podKey = `${options.podKeyPrefix}|${currentSeries.pod ?? ''}`;
     if (cursors[podKey] !== undefined) continue;
-    const first = listUnprocessedPoints(
-      currentSeries.points,
-      cursors[`${options.keyPrefix}|${currentSeries.id}`],
-      options.countFrom,
-    )[0];
+    const cursor = cursors[`${options.keyPrefix}|${currentSeries.id}`];
+    const [first] = listUnprocessedPoints(currentSeries.points, cursor, options.countFrom);
     const earliest = firstSeenByPod[podKey];
     const firstSeenAt = first === undefined ? undefined : (inferCounterStartOfNewPod(first, options)?.[0] ?? first[0]);
     if (firstSeenAt !== undefined && (earliest === undefined || firstSeenAt < earliest[0]))
@@ -300,18 +273,10 @@ const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], opt
  * Lists the points of a series that were not processed yet. A series that is read for the first time starts at its last
  * point before `countFrom`.
  */
-const listUnprocessedPoints = (
-  points: Series['points'],
-  cursor: readonly [Ms, number] | undefined,
-  since: Ms,
-): Series['points'] => {
-  const newPoints = points.filter(
-    ([at, value]) => isValidCounterValue(value) && (cursor === undefined || at > cursor[0]),
-  );
-  if (cursor !== undefined) return newPoints;
-  const before = newPoints.filter(([at]) => at <= since).at(-1);
-  const after = newPoints.filter(([at]) => at > since);
-  return before === undefined ? after : [before, ...after];
+const listUnprocessedPoints = (points: Series['points'], cursor: Point | undefined, since: Ms): Series['points'] => {
+  const valid = points.filter(([, value]) => isValidCounterValue(value));
+  if (cursor !== undefined) return valid.filter(([at]) => at > cursor[0]);
+  return [...valid.filter(([at]) => at <= since).slice(-1), ...valid.filter(([at]) => at > since)];
 };
 
 /**
@@ -319,11 +284,7 @@ const listUnprocessedPoints = (
  * starting value is unknown. The series must appear more than 1.5 scrape intervals after the pod did, because two
  * targets in one pod are scraped at different moments.
  */
-const inferCounterStartOnKnownPod = (
-  first: readonly [Ms, number],
-  podFirstSeen: readonly [Ms, number] | undefined,
-  scrapeMs: Ms,
-): readonly [Ms, number] | null =>
+const inferCounterStartOnKnownPod = (first: Point, podFirstSeen: Point | undefined, scrapeMs: Ms): Point | null =>
   podFirstSeen !== undefined && first[0] - podFirstSeen[0] > 1.5 * scrapeMs ? [podFirstSeen[0], 0] : null;
 
 const isSeriesNewInRollout = (series: Series, [at]: Point, options: IncrementOptions): boolean =>
@@ -341,4 +302,4 @@ const inferCounterStartOfNewPod = ([at]: Point, { newPodsSince, scrapeMs }: Incr
 export const isValidCounterValue = (value: number): boolean => value >= 0 && value <= Number.MAX_SAFE_INTEGER;
 
 export const sumIncrements = (increments: readonly Pick<Increment, 'amount'>[]): number =>
-  increments.reduce((total, { amount }) => total + amount, 0);
+  sumBy(increments, ({ amount }) => amount);

@@ -5,6 +5,7 @@ import { findQueryGate } from '../../../base/model/metric-spec.ts';
 import type { Plan, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
 import { getMetricCalibration } from '../comparison/verdict.ts';
 
@@ -67,6 +68,6 @@ export const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): 
   // With `route: selector`, a separate check limits how long the canary may go without requests.
   if (rollout.plan.target.selectors !== undefined || isCanaryTrafficUnpredictable(rollout, metric)) return true;
   if (!isLowTrafficStep(rollout, metric)) return false;
-  const weightedMs = rollout.record.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);
+  const weightedMs = sumBy(rollout.record.steps, ({ weight, heldMs }) => (weight * heldMs) / ALL_TRAFFIC);
   return (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs < rollout.plan.analysis.minRequests;
 };

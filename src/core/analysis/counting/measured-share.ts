@@ -146,6 +146,9 @@ const doesShareDependOnProbes = ({ step: { canary, stable } }: MetricState): boo
   return Math.abs((withProbes ?? 0) - (withoutProbes ?? 0)) > MAX_SHARE_UNCERTAINTY;
 };
 
+/** The share among fewer requests is mostly chance, and must not stand for a step that had far more. */
+const MIN_MEASURED_REQUESTS = 25;
+
 /** Returns the canary's share of the requests at the current weight, or null if no period could be measured. */
 export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {
   if (metric.shareMeasurement === undefined || doesShareDependOnProbes(metric)) return null;
@@ -153,8 +156,8 @@ export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): Bas
   // A step does not wait for another poll, so its last scrapes count unless the cluster may have changed.
   const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.talliesSincePoll;
   const podTallies = mergeTalliesByPod([...period.podTallies, ...latest]);
-  return (
-    toCanaryShare(sumMeasuredRequests({ earlierRequests, period: { ...period, podTallies } })) ??
-    toCanaryShare(sumMeasuredRequests(metric.shareMeasurement))
-  );
+  const measurements = [{ earlierRequests, period: { ...period, podTallies } }, metric.shareMeasurement];
+  const minRequests = Math.min(MIN_MEASURED_REQUESTS, (metric.step.canary.requests + metric.step.stable.requests) / 4);
+  const requests = measurements.map(sumMeasuredRequests).find(({ canary, stable }) => canary + stable > minRequests);
+  return toCanaryShare(requests ?? NO_REQUESTS);
 };

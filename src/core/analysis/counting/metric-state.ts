@@ -1,19 +1,31 @@
-import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import type { CountsByVersion, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricState, PendingShareCounts } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { NO_EVIDENCE } from '../comparison/evidence.ts';
+import { NO_EVIDENCE, ZERO_COUNTS } from '../comparison/evidence.ts';
 import { getMetricCalibration } from '../comparison/verdict.ts';
 import { emptyQueryWindow } from '../thresholds/sliding-window.ts';
 
-export const NO_REQUEST_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 export const NO_PENDING_SHARE: PendingShareCounts = { stable: 0, canary: 0, scrapes: 0 };
-const ZERO_COUNTS_BY_VERSION: Readonly<Record<VersionRole, RequestCounts>> = {
-  stable: NO_REQUEST_COUNTS,
-  canary: NO_REQUEST_COUNTS,
-};
+const ZERO_COUNTS_BY_VERSION: CountsByVersion = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
+
+/** The part of a metric's state that starts again with each weight. */
+const NEW_STEP_STATE = {
+  step: ZERO_COUNTS_BY_VERSION,
+  share: { stable: 0, canary: 0 },
+  shareScrapes: 0,
+  shareMs: { stable: 0, canary: 0 },
+  pendingShare: NO_PENDING_SHARE,
+  idleScrapes: 0,
+  lastValues: { stable: null, canary: null },
+  measurementsInStep: 0,
+  noDataSince: null,
+  noDataReason: null,
+  verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
+} as const;
 
 /**
  * Creates a metric's initial state, with one sequential test for each entry of `bounds`. A null bound counts failed
@@ -27,21 +39,11 @@ export const createMetricState = (name: string, bounds: readonly (number | null)
   suspectedResets: [],
   versionUnderTest: 'canary',
   dryRunFailure: null,
-  step: ZERO_COUNTS_BY_VERSION,
+  ...NEW_STEP_STATE,
   total: ZERO_COUNTS_BY_VERSION,
-  share: { stable: 0, canary: 0 },
-  shareScrapes: 0,
-  shareMs: { stable: 0, canary: 0 },
-  pendingShare: NO_PENDING_SHARE,
-  idleScrapes: 0,
   sampledAt: null,
-  lastValues: { stable: null, canary: null },
-  measurementsInStep: 0,
   failedInStep: 0,
   failedInRollout: 0,
-  noDataSince: null,
-  noDataReason: null,
-  verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
   cursors: {},
   restartFingerprints: {},
 });
@@ -64,10 +66,7 @@ const resetSequentialTestEvidence = ({ latencyBound, total, overdispersion }: Ev
  * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and so has a
  * latency metric without buckets, whose means are compared. A threshold metric has none.
  */
-export const listAnalysedBounds = (
-  spec: MetricSpec,
-  analysis: Rollout['plan']['analysis'],
-): readonly (number | null)[] => {
+export const listAnalysedBounds = (spec: MetricSpec, analysis: PlannedAnalysis): readonly (number | null)[] => {
   if (spec.kind === 'measured') return [];
   const { latencyBounds } = getMetricCalibration(analysis, spec.name);
   return spec.kind === 'counted' || latencyBounds.length === 0 ? [null] : latencyBounds;
@@ -79,23 +78,13 @@ export const listAnalysedBounds = (
  */
 export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState => ({
   ...metric,
+  ...NEW_STEP_STATE,
   nextQueryAt: now,
-  step: ZERO_COUNTS_BY_VERSION,
-  share: { stable: 0, canary: 0 },
-  shareScrapes: 0,
-  shareMs: { stable: 0, canary: 0 },
-  pendingShare: NO_PENDING_SHARE,
   shareMeasurement: undefined,
-  idleScrapes: 0,
-  lastValues: { stable: null, canary: null },
   queryWindow: metric.queryWindow && emptyQueryWindow(metric.queryWindow),
   stepHistogram: undefined,
-  measurementsInStep: 0,
   // Flagger and Argo Rollouts raise the weight although a measurement fails, which must not renew `failure-limit`.
   failedInStep: metric.verdict.kind === 'held' ? metric.failedInStep : 0,
-  noDataSince: null,
-  noDataReason: null,
-  verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
 });
 
 /**

@@ -8,6 +8,7 @@ import { parseSeriesLabels, type Sample, type Series } from '../../../base/model
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import { maxBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getPodFirstSeenTime } from './increments.ts';
 
@@ -17,15 +18,23 @@ export const listRequestSeries = (sample: Sample | null | undefined): readonly S
   return sample?.kind === 'buckets' ? sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) : [];
 };
 
+const changeSeriesLists = <AnySample extends Sample>(
+  sample: AnySample,
+  change: <AnySeries extends Series>(series: readonly AnySeries[]) => readonly AnySeries[],
+): AnySample => {
+  if (sample.kind === 'counters')
+    return { ...sample, requests: change(sample.requests), failures: change(sample.failures) };
+  if (sample.kind !== 'buckets') return sample;
+  return { ...sample, buckets: change(sample.buckets), ...(sample.sums && { sums: change(sample.sums) }) };
+};
+
 export const mapSampleSeries = <AnySample extends Sample>(
   sample: AnySample,
   change: <AnySeries extends Series>(series: AnySeries) => AnySeries,
-): AnySample => {
-  if (sample.kind === 'counters')
-    return { ...sample, requests: sample.requests.map(change), failures: sample.failures.map(change) };
-  if (sample.kind !== 'buckets') return sample;
-  return { ...sample, buckets: sample.buckets.map(change), ...(sample.sums && { sums: sample.sums.map(change) }) };
-};
+): AnySample => changeSeriesLists(sample, (list) => list.map(change));
+
+export const filterSampleSeries = (sample: Sample, isKept: (series: Series) => boolean): Sample =>
+  changeSeriesLists(sample, (list) => list.filter(isKept));
 
 /**
  * Assigns each series to the app's pod, for collectors and old scrape configs that put its name in a label other than
@@ -37,6 +46,9 @@ export const withAppPodNames = (sample: Sample, signals: Pick<Signals, 'podLabel
     ? sample
     : mapSampleSeries(sample, (series) => ({ ...series, pod: parseSeriesLabels(series.id).get(label) ?? series.pod }));
 };
+
+export const getLastPointTime = (series: readonly Series[]): Ms =>
+  maxBy(series, ({ points }) => points.at(-1)?.[0] ?? 0);
 
 /** True if any of the series has a point for this pod between the two times. */
 export const wasPodScrapedBetween = (series: readonly Series[], pod: string | null, from: Ms, to: Ms): boolean =>
@@ -88,17 +100,10 @@ export const buildNewSeriesOptions = (
     hasHistory || (!isResumed && getWorkloadKind(target).canarySource !== 'borrowed' && controller === undefined);
   const isCanaryPod = (pod: string | null): boolean =>
     signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
-  return {
-    isNew: ({ pod, points }) =>
-      isCanaryPod(pod)
-        ? arePodsNew
-        : wasPodScrapedBetween(
-            listRequestSeries(stable),
-            pod,
-            0,
-            (points[0]?.[0] ?? 0) - timings.counterIntervalMs / 2,
-          ),
-    firstValueSince:
-      signals === undefined || hasCanaryHadTestTraffic(rollout) ? undefined : (rollout.traffic.firstTrafficAt ?? since),
+  const isNew = ({ pod, points }: Series): boolean => {
+    const absentUntil = (points[0]?.[0] ?? 0) - timings.counterIntervalMs / 2;
+    return isCanaryPod(pod) ? arePodsNew : wasPodScrapedBetween(listRequestSeries(stable), pod, 0, absentUntil);
   };
+  if (signals === undefined || hasCanaryHadTestTraffic(rollout)) return { isNew };
+  return { isNew, firstValueSince: rollout.traffic.firstTrafficAt ?? since };
 };

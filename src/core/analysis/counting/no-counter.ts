@@ -58,9 +58,7 @@ const hasRepeatedSmallValueDrops = (values: readonly number[], stride: number): 
 };
 
 /** Returns the config key whose selector yields series that are not counters, or null if there is no sign of that. */
-export const findNonCounterSelectorKey = (
-  sample: Sample | null | undefined,
-): 'requests' | 'failures' | 'histogram' | null => {
+export const findNonCounterSelectorKey = (sample?: Sample | null): 'requests' | 'failures' | 'histogram' | null => {
   if (sample?.kind === 'buckets') return sample.buckets.some(isNonCounterSeries) ? 'histogram' : null;
   if (sample?.kind !== 'counters') return null;
   if (sample.requests.some(isNonCounterSeries)) return 'requests';

@@ -1,5 +1,6 @@
-import type { Sample, Series } from '../../../base/model/sample.ts';
+import type { Sample } from '../../../base/model/sample.ts';
 import type { Target } from '../../../base/model/target.ts';
+import { filterSampleSeries } from './new-series.ts';
 
 /**
  * Removes the other version's pods from a sample. A selector such as `pod=~"web.*"` also matches the pods of
@@ -16,15 +17,5 @@ export const withoutOtherVersionPods = (
   return filterSeriesByPod(sample, (pod) => pod?.startsWith(`${otherName}-`) !== true);
 };
 
-export const filterSeriesByPod = (sample: Sample, isKept: (pod: string | null) => boolean): Sample => {
-  const isKeptSeries = ({ pod }: Series): boolean => isKept(pod);
-  if (sample.kind === 'buckets')
-    return {
-      ...sample,
-      buckets: sample.buckets.filter(isKeptSeries),
-      ...(sample.sums && { sums: sample.sums.filter(isKeptSeries) }),
-    };
-  return sample.kind === 'counters'
-    ? { ...sample, requests: sample.requests.filter(isKeptSeries), failures: sample.failures.filter(isKeptSeries) }
-    : sample;
-};
+export const filterSeriesByPod = (sample: Sample, isKept: (pod: string | null) => boolean): Sample =>
+  filterSampleSeries(sample, ({ pod }) => isKept(pod));

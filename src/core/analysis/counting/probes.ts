@@ -3,9 +3,16 @@
 
 import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
-import { addRouteCounts, type ScrapeReading, scaleRouteCounts, sumOverRoutes } from '../../../base/model/readings.ts';
+import {
+  addRouteCounts,
+  getRouteCount,
+  type ScrapeReading,
+  scaleRouteCounts,
+  sumOverRoutes,
+} from '../../../base/model/readings.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { getHttpStatusClass, isResponseStatus } from '../../../base/promql/statuses.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { isGuessingProbes, withoutDisprovedAssumptions } from './assumed-probes.ts';
 import type { Cursors } from './increments.ts';
@@ -33,19 +40,19 @@ const MAX_DIRECT_READING_MS: Ms = 5_000;
 const NOT_READY_STATUS = '503';
 
 /**
- * Removes up to `maxRequests` requests from the counts of one scrape interval. A null `expectedStatus` means successes.
+ * Removes up to `maxRequests` requests from the counts of one scrape interval. Without a `status`, they are successes.
  * A null `route` means any route: first the requests without one, and then the busiest.
  */
 const subtractRequests = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string | null,
-  status: string | null,
+  status?: string,
 ): ScrapeReading => {
   const hasStatuses = Object.keys(reading.counts).some((key) => isResponseStatus(parseCountKey(key)[0]));
   const matchesStatus = (countName: string): boolean => {
-    if (!hasStatuses) return status === null && countName === REQUESTS_KEY;
-    return status === null
+    if (!hasStatuses) return status === undefined && countName === REQUESTS_KEY;
+    return status === undefined
       ? getHttpStatusClass(countName) === 2 || countName === 'OK'
       : countName === status || countName === `${status[0]}xx`;
   };
@@ -57,16 +64,12 @@ const subtractRequests = (
     const [countName, countRoute] = parseCountKey(key);
     if (!matchesStatus(countName) || (route !== null && countRoute !== route)) continue;
     // Without statuses, the request count includes the failed requests, which must not be removed.
-    const amount = Math.max(
-      0,
-      Math.min(remaining, count - (hasStatuses ? 0 : (counts[toCountKey(FAILED_KEY, countRoute)] ?? 0))),
-    );
-    const failures =
-      getHttpStatusClass(countName) === 5 ? Math.min(amount, counts[toCountKey(FAILED_KEY, countRoute)] ?? 0) : 0;
+    const failed = getRouteCount(counts, FAILED_KEY, countRoute);
+    const amount = Math.max(0, Math.min(remaining, count - (hasStatuses ? 0 : failed)));
+    const failures = getHttpStatusClass(countName) === 5 ? Math.min(amount, failed) : 0;
     for (const countKey of new Set([key, toCountKey(REQUESTS_KEY, countRoute)]))
       counts[countKey] = (counts[countKey] ?? 0) - amount;
-    if (failures > 0)
-      counts[toCountKey(FAILED_KEY, countRoute)] = (counts[toCountKey(FAILED_KEY, countRoute)] ?? 0) - failures;
+    if (failures > 0) counts[toCountKey(FAILED_KEY, countRoute)] = failed - failures;
     [remaining, removedFailures] = [remaining - amount, removedFailures + failures];
   }
   const requests = reading.requests - (maxRequests - remaining);
@@ -121,12 +124,13 @@ const dropDisprovedProbes = (
 const countRequestsPerScrape = (scrapeCounting: Signals['scrapeCounting'], memory: PollMemory): number =>
   scrapeCounting === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
 
-const subtractProbesAndScrapes = (
+const subtractProbes = (
   reading: ScrapeReading,
   memory: PollMemory,
   version: VersionRole,
-  { probes: expectedProbes, scrapeCounting }: Signals,
+  signals: Signals,
 ): ScrapeReading => {
+  const { probes: expectedProbes, scrapeCounting } = signals;
   const pod = `${version}|${reading.pod ?? ''}`;
   const isFirst = memory[`probed|${pod}`] === undefined;
   const isStarting = memory[`served|${pod}`] === undefined;
@@ -146,7 +150,7 @@ const subtractProbesAndScrapes = (
   for (const route of new Set([...probes.map((probe) => probe.route), null])) {
     const routeProbes = probes.filter((probe) => probe.route === route);
     const estimateProbeCount = (isStartup: boolean): number =>
-      routeProbes.reduce((sum, probe) => sum + (probe.isStartup === isStartup ? ms / probe.intervalMs : 0), 0);
+      sumBy(routeProbes, (probe) => (probe.isStartup === isStartup ? ms / probe.intervalMs : 0));
     const key = `debt|${pod}|${route}`;
     const toSubtract =
       estimateProbeCount(false) +
@@ -155,7 +159,7 @@ const subtractProbesAndScrapes = (
     const before = rest.requests;
     if (isStarting)
       rest = subtractRequests(rest, Math.floor(toSubtract + estimateProbeCount(true)), route, NOT_READY_STATUS);
-    rest = subtractRequests(rest, Math.max(0, Math.floor(toSubtract) - (before - rest.requests)), route, null);
+    rest = subtractRequests(rest, Math.max(0, Math.floor(toSubtract) - (before - rest.requests)), route);
     // A probe that was expected but not yet counted is subtracted from the next scrape. This backlog is capped at two
     // per probe, because a larger one means that the app does not count the probe at all.
     // After a pod's first direct scrape it is one per probe, because the allowance for discovery would cost it users.
@@ -169,24 +173,19 @@ const subtractProbesAndScrapes = (
   return rest;
 };
 
-const subtractSmokeTestRequests = (
+const subtractSmokeTests = (
   reading: ScrapeReading,
   memory: PollMemory,
   checks: SmokeTestRequests,
-  { routeLabels }: Signals,
+  signals: Signals,
 ): ScrapeReading => {
   let rest = reading;
   for (const [index, { path, expectedStatus }] of checks.requests.entries()) {
     const route = path.replace(/\?.*/, '');
     const isPending = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
-    if (!isPending || (routeLabels.length > 0 && isProbeRoute(route))) continue;
+    if (!isPending || (signals.routeLabels.length > 0 && isProbeRoute(route))) continue;
     const hasRouteCounts = toCountKey(REQUESTS_KEY, route) in reading.counts;
-    const next = subtractRequests(
-      rest,
-      1,
-      hasRouteCounts ? route : null,
-      expectedStatus === null ? null : String(expectedStatus),
-    );
+    const next = subtractRequests(rest, 1, hasRouteCounts ? route : null, expectedStatus?.toString());
     if (next.requests < rest.requests) memory[`check|${index}`] = [checks.at, 0];
     rest = next;
   }
@@ -223,7 +222,6 @@ const selectAssumedProbes = (
     ready,
     Math.min(scrapes, ready.requests - users.requests),
     null,
-    null,
   );
   return {
     requests: Math.max(0, requests - users.requests),
@@ -247,13 +245,13 @@ export const withoutProbeRequests = (
   const memory: PollMemory = { ...cursors };
   const periodicSignals = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, memory));
   const userReadings = readings.map((reading) => {
-    let rest = subtractProbesAndScrapes(reading, memory, version, periodicSignals);
+    let rest = subtractProbes(reading, memory, version, periodicSignals);
     if (isGuessingProbes(signals, memory) && (rest.requests > 0 || mayHaveHadTraffic(reading)))
       rest = { ...rest, assumedProbes: selectAssumedProbes(reading, rest, periodicSignals, memory) };
     const assumedProbes = rest.assumedProbes?.requests ?? 0;
     const isScrapeAssumed = rest.requests + assumedProbes < reading.requests && isGuessingScrapes(signals, memory);
     assumedScrapes += assumedProbes + Number(isScrapeAssumed);
-    return smokeRequests === undefined ? rest : subtractSmokeTestRequests(rest, memory, smokeRequests, signals);
+    return smokeRequests === undefined ? rest : subtractSmokeTests(rest, memory, smokeRequests, signals);
   });
   return { readings: userReadings, cursors: memory, assumedScrapes };
 };

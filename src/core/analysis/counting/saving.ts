@@ -11,12 +11,6 @@ export const prepareMetricForSaving = (current: MetricState): MetricState => {
       ? stream
       : { ...stream, overdispersion: finaliseOpenDispersionWindows(overdispersion) },
   );
-  return {
-    ...metric,
-    streams,
-    cursors: {},
-    restartFingerprints: {},
-    suspectedResets: [],
-    pendingShare: NO_PENDING_SHARE,
-  };
+  const unsaved = { cursors: {}, restartFingerprints: {}, suspectedResets: [], pendingShare: NO_PENDING_SHARE };
+  return { ...metric, ...unsaved, streams };
 };

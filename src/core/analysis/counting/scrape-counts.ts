@@ -49,10 +49,8 @@ interface ReadingOptions {
   readonly listedRoutes: readonly string[];
 }
 
-interface DraftReading {
-  readonly pod: string | null;
+interface DraftReading extends Pick<ScrapeReading, 'pod' | 'to'> {
   from: number;
-  readonly to: number;
   requests: number;
   readonly failures: number[];
   readonly counts: Record<string, number>;
@@ -133,10 +131,8 @@ const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<st
   for (const increment of increments) {
     const at = increment.seriesId.indexOf(' ');
     const key = `${increment.to}|${increment.seriesId.slice(at + 1)}`;
-    buckets.set(
-      key,
-      (buckets.get(key) ?? new Map<number, number>()).set(Number(increment.seriesId.slice(0, at)), increment.amount),
-    );
+    const counts = buckets.get(key) ?? new Map<number, number>();
+    buckets.set(key, counts.set(Number(increment.seriesId.slice(0, at)), increment.amount));
   }
   return buckets;
 };
@@ -152,25 +148,17 @@ export const mergeIncrementsByScrape = (
   options: ReadingOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly routes: readonly string[] } => {
   const [requests = [], failuresOrBuckets = [], sums = []] = extracted;
-  const [drafts, labelsById, namedRoutes] = [
-    new Map<string, DraftReading>(),
-    new Map<string, RouteAndStatus>(),
-    new Set(options.listedRoutes),
-  ];
+  const drafts = new Map<string, DraftReading>();
+  const labelsById = new Map<string, RouteAndStatus>();
+  const namedRoutes = new Set(options.listedRoutes);
   const addIncrements = (
     increments: readonly Increment[],
     count: (draft: DraftReading, increment: Increment, route: string) => void,
   ): void => {
     for (const increment of increments) {
       const { pod, from, to, seriesId } = increment;
-      const draft = drafts.get(buildScrapeKey(increment)) ?? {
-        pod,
-        from,
-        to,
-        requests: 0,
-        failures: options.latencyBounds.map(() => 0),
-        counts: {},
-      };
+      const failures = options.latencyBounds.map(() => 0);
+      const draft = drafts.get(buildScrapeKey(increment)) ?? { pod, from, to, requests: 0, failures, counts: {} };
       // A series that has just appeared has no earlier scrape, so the scrape interval starts at the latest start among
       // the target's series.
       draft.from = Math.max(draft.from, from);

@@ -3,13 +3,16 @@
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { isCountingResponses } from '../../../base/model/metric-spec.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { getStepWeightVerifiedAt } from '../../../base/model/trickle.ts';
 import { isWorker } from '../../../base/model/worker.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import type { EvidenceSpec } from '../comparison/verdict.ts';
+import { computeOverlapMs, groupByPod } from '../service/history.ts';
 import { countUnscrapedCanaryPods, getNewestScrapeTime } from './failed-scrapes.ts';
 
 const MAX_STORED_STEPS = 20;
@@ -53,20 +56,18 @@ interface WeightPeriod {
 }
 
 /**
- * Lists the period during which each weight applied. The periods before the first step, after the last step and
+ * Lists the period during which each weight applied. The periods before the first weight, after the last step and
  * during a recheck have the step -1. So has a weight that is not yet confirmed, because the router may still be sending
  * the previous one.
  */
-const listCanaryWeightTimeRanges = ({
-  record: { steps },
-  phase,
-  traffic,
-  analysis,
-}: Rollout): readonly WeightPeriod[] => {
-  const starts = steps.map(({ verifiedAt, startedAt }) => verifiedAt ?? startedAt);
+const listCanaryWeightTimeRanges = ({ record: { steps }, phase, traffic, analysis }: Rollout): WeightPeriod[] => {
+  const [first] = steps;
+  const firstAt = first?.verifiedAt ?? first?.startedAt ?? 0;
+  const starts = steps.map((step) => getStepWeightVerifiedAt(step) ?? (step.trickle ? Infinity : step.startedAt));
   const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
-  let periods: readonly WeightPeriod[] = [
-    { step: -1, from: 0, to: starts[0] ?? 0, weight: 0 },
+  let periods: WeightPeriod[] = [
+    { step: -1, from: 0, to: firstAt, weight: 0 },
+    { step: -1, from: firstAt, to: starts[0] ?? 0, weight: (first?.trickle?.weight ?? 0) / ALL_TRAFFIC },
     ...steps.map(({ weight, verifiedAt }, step) => ({
       step: verifiedAt === null ? -1 : step,
       from: starts[step] ?? 0,
@@ -81,15 +82,11 @@ const listCanaryWeightTimeRanges = ({
       { ...period, to: Math.min(period.to, since) },
       { ...period, from: Math.max(period.from, until) },
     ]);
-    periods = [...remainingPeriods, { step: -1, from: since, to: until, weight: 0 }].filter(
-      ({ from, to }) => to > from,
-    );
+    const pause = { step: -1, from: since, to: until, weight: 0 };
+    periods = [...remainingPeriods, pause].filter(({ from, to }) => to > from);
   }
   return periods;
 };
-
-const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPeriod, 'from' | 'to'>): Ms =>
-  Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
 
 /**
  * True if a new weight in this scrape interval moved only new clients, so that each version's traffic hardly changed.
@@ -117,14 +114,10 @@ const estimateRequestsInTimeRange = (
     const isShareSteady = share > 0 && didClientsKeepTheirVersion(rollout, reading);
     return computeOverlapMs(reading, period) * (isShareSteady ? 1 : share);
   };
-  return readings.reduce((sum, reading) => {
-    const sliceExposure = computeExposure(reading, slice);
-    return sliceExposure === 0
-      ? sum
-      : sum +
-          (reading.requests * sliceExposure) /
-            periods.reduce((total, period) => total + computeExposure(reading, period), 0);
-  }, 0);
+  return sumBy(readings, (reading) => {
+    const exposure = computeExposure(reading, slice);
+    return exposure && (reading.requests * exposure) / sumBy(periods, (period) => computeExposure(reading, period));
+  });
 };
 
 /** A target's scrapes have failed if the other targets are this many intervals ahead. */
@@ -133,34 +126,33 @@ const FAILED_SCRAPE_INTERVALS = 2;
 /** Returns the time up to which all live scrape targets have been counted. */
 const getTimeAllTargetsWereScraped = (readings: readonly ScrapeReading[], scrapeMs: Ms): Ms => {
   const lastScrapeTimes = [...new Map(readings.map(({ pod, to }) => [pod, to])).values()];
-  return Math.min(
-    ...lastScrapeTimes.filter((at) => Math.max(...lastScrapeTimes) - at <= FAILED_SCRAPE_INTERVALS * scrapeMs),
-  );
+  const oldest = Math.max(...lastScrapeTimes) - FAILED_SCRAPE_INTERVALS * scrapeMs;
+  return Math.min(...lastScrapeTimes.filter((at) => at >= oldest));
 };
 
 /**
- * With sticky sessions, one quiet client may be all that the canary has. It is then idle only up to one request in this
- * time.
+ * An idle canary pod gets at most this many stray requests a minute. Where most requests bypass the route, real users
+ * can be below the stray share. With sticky sessions, one quiet client may be all that the canary has.
  */
-const STICKY_STRAY_REQUEST_INTERVAL_MS: Ms = 30_000;
+const MAX_STRAY_REQUESTS_PER_MINUTE = { pod: 120, sticky: 2 } as const;
 
-const isCanaryStillIdle = ({ answered, expectedRequests, ms }: TrafficCounts['silence'], isSticky: boolean): boolean =>
-  answered <= Math.max(0.5, MAX_STRAY_REQUEST_SHARE * expectedRequests) &&
-  (!isSticky || answered <= 1 + ms / STICKY_STRAY_REQUEST_INTERVAL_MS);
+const isCanaryStillIdle = ({ plan, observation }: Rollout, silence: TrafficCounts['silence']): boolean => {
+  const { pod, sticky } = MAX_STRAY_REQUESTS_PER_MINUTE;
+  const perMinute = hasStickySessions(plan.target) ? sticky : pod * (observation?.canary?.ready || 1);
+  const maxByShare = Math.max(0.5, MAX_STRAY_REQUEST_SHARE * silence.expectedRequests);
+  return silence.answered <= Math.min(maxByShare, 1 + (perMinute * silence.ms) / 60_000);
+};
 
 /** Sums the time for which each of the canary's own pods was counted. A pod may have several scrape targets. */
 const sumCanaryPodMs = ({ plan }: Rollout, readings: readonly ScrapeReading[], slice: WeightPeriod): Ms => {
-  let podMs = 0;
-  for (const [pod, scrapes] of Map.groupBy(readings, ({ pod }) => pod)) {
-    if (!pod?.startsWith(`${plan.target.canaryDeployment}-`)) continue;
-    const scrapedMs = scrapes.reduce((sum, scrape) => sum + computeOverlapMs(scrape, slice), 0);
-    podMs += Math.min(slice.to - slice.from, scrapedMs);
-  }
-  return podMs;
+  const pods = groupByPod(readings.filter(({ pod }) => pod?.startsWith(`${plan.target.canaryDeployment}-`)));
+  const sumScrapedMs = (scrapes: readonly ScrapeReading[]): Ms =>
+    sumBy(scrapes, (each) => computeOverlapMs(each, slice));
+  return sumBy(pods, (scrapes) => Math.min(slice.to - slice.from, sumScrapedMs(scrapes)));
 };
 
 const addRequestsToStepTraffic = (
-  { plan }: Rollout,
+  rollout: Rollout,
   before: TrafficCounts,
   added: Required<StepTraffic>,
   weight: number,
@@ -175,7 +167,7 @@ const addRequestsToStepTraffic = (
     canaryPodMs: (existing?.canaryPodMs ?? 0) + added.canaryPodMs,
   };
   // A queue is often empty between two batches, and a worker's silence says nothing then.
-  const isQueueEmpty = isWorker(plan) && stable === 0;
+  const isQueueEmpty = isWorker(rollout.plan) && stable === 0;
   const silence = {
     ms: before.silence.ms + (isQueueEmpty ? 0 : ms),
     expectedRequests: before.silence.expectedRequests + (stable * weight) / (1 - weight),
@@ -184,7 +176,7 @@ const addRequestsToStepTraffic = (
   return {
     ...before,
     countsByStep: [...before.countsByStep.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS),
-    silence: isCanaryStillIdle(silence, hasStickySessions(plan.target)) ? silence : NO_SILENCE,
+    silence: isCanaryStillIdle(rollout, silence) ? silence : NO_SILENCE,
   };
 };
 
@@ -198,23 +190,15 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   const scrapeMs = spec.provider?.bucketMs ?? timings.counterIntervalMs;
   // Traffic is not counted by step under Flagger or Argo Rollouts, because their weights are only known from their
   // status, which is some seconds late.
-  const isApplicable = isCountingResponses(spec) && controller === undefined;
-  if (
-    !isApplicable ||
-    metric.versionUnderTest !== 'canary' ||
-    isCountingMatchStep(rollout) ||
-    canary.length === 0 ||
-    stable.length === 0
-  )
-    return metric;
+  if (!isCountingResponses(spec) || controller !== undefined || isCountingMatchStep(rollout)) return metric;
+  if (metric.versionUnderTest !== 'canary' || canary.length === 0 || stable.length === 0) return metric;
   // Full load is compared with the last step, so a scrape that spans both must not lower that step's counts.
-  if (rollout.phase === 'promoting' && rollout.traffic.desired.canary === ALL_TRAFFIC) return metric;
+  if (rollout.traffic.desired.canary === ALL_TRAFFIC) return metric;
   // Counting waits until every ready canary pod has been scraped. A new pod gets requests some seconds before its first
   // scrape, so the canary would otherwise appear to serve too few.
   if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
   const countedUntil = Math.min(
-    getTimeAllTargetsWereScraped(canary, scrapeMs),
-    getTimeAllTargetsWereScraped(stable, scrapeMs),
+    ...[canary, stable].map((readings) => getTimeAllTargetsWereScraped(readings, scrapeMs)),
   );
   const before = metric.traffic ?? { countedUntil: 0, countsByStep: [], silence: NO_SILENCE };
   let from = Math.max(before.countedUntil, canary[0]?.from ?? 0, stable[0]?.from ?? 0);

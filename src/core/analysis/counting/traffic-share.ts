@@ -2,7 +2,9 @@
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { groupByPod, measureTimeSpan } from '../service/history.ts';
 import { sumScrapedCounts } from './counting.ts';
 import type { CountingGap } from './increments.ts';
 import { NO_PENDING_SHARE } from './metric-state.ts';
@@ -10,14 +12,8 @@ import { NO_PENDING_SHARE } from './metric-state.ts';
 const NO_TIME: Readonly<Record<VersionRole, Ms>> = { stable: 0, canary: 0 };
 
 /** Returns how long a version's pods were counted, averaged over the pods. */
-const computeMeanScrapedMsPerPod = (verifiedReadings: readonly ScrapeReading[], pods: number): Ms => {
-  const spans = new Map<string | null, readonly [from: Ms, to: Ms]>();
-  for (const { pod, from, to } of verifiedReadings) {
-    const [first, last] = spans.get(pod) ?? [from, to];
-    spans.set(pod, [Math.min(first, from), Math.max(last, to)]);
-  }
-  return [...spans.values()].reduce((totalMs, [from, to]) => totalMs + to - from, 0) / Math.max(1, pods);
-};
+const computeMeanScrapedMsPerPod = (readings: readonly ScrapeReading[], pods: number): Ms =>
+  sumBy(groupByPod(readings), measureTimeSpan) / Math.max(1, pods);
 
 /**
  * Adds the pending requests to the canary's observed traffic share, which needs both versions counted over the same

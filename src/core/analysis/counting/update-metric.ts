@@ -1,6 +1,7 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { hasRelativeThreshold, isRouterWatch } from '../../../base/model/metric-spec.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import { findRunningControl } from '../../../base/model/recheck.ts';
@@ -18,12 +19,12 @@ import {
   withoutProvisionalEvidence,
 } from '../comparison/comparing.ts';
 import { markStepStartInTotals } from '../comparison/counted-requests.ts';
-import { type EvidenceSpec, getMetricCalibration } from '../comparison/verdict.ts';
+import { ZERO_COUNTS } from '../comparison/evidence.ts';
+import { getMetricCalibration } from '../comparison/verdict.ts';
 import { trackSharedDegradation } from '../recheck/overload.ts';
 import {
   addReferenceCountsToDispersionEstimate,
   createDispersionState,
-  type PodScrapeCounts,
   recordFailureBurstsOfTestedVersion,
 } from '../service/overdispersion.ts';
 import { measureRecognisedQuery } from '../thresholds/counted-measurement.ts';
@@ -38,7 +39,6 @@ import {
   describeUnusableSample,
   getVersionUnderTest,
   markMetricWithoutData,
-  NO_REQUEST_COUNTS,
   type SampleLookup,
   withoutEvidence,
 } from './metric-state.ts';
@@ -51,7 +51,7 @@ import { recordReportFigures } from './timeline.ts';
 import { recordRequestsForTrafficShare, updateObservedTrafficShare } from './traffic-share.ts';
 import { addUserCounts } from './user-counts.ts';
 
-const MAX_TRACKED_PODS = 50;
+const MAX_PODS_WITH_FAILURES = 50;
 /** Pod names are truncated to this length, because they come from an untrusted metric label. */
 const MAX_POD_NAME_LENGTH = 253;
 
@@ -85,23 +85,16 @@ export const updateCounterMetric = (
     streams: current.streams.map((stream) => markStepStartInTotals(stream, step)),
     cursors: checkAssumedProbes(rollout, current.cursors, spec.signals, getSample('canary')),
   };
-  const poll = {
-    spec,
-    countFrom: {
-      canary: getCountingStartTime(rollout, before, 'canary'),
-      stable: getCountingStartTime(rollout, before, 'stable'),
-    },
-    now,
-    getSample: filterVersionSamples(rollout, before, spec, getSample),
-  };
-  const canary = updateVersionCounts(rollout, metric, 'canary', poll);
-  const stable = updateVersionCounts(rollout, canary.metric, 'stable', poll);
+  const poll = { rollout, spec, now, before, getSample: filterVersionSamples(rollout, before, spec, getSample) };
+  const canary = updateVersionCounts(metric, 'canary', poll);
+  const stable = updateVersionCounts(canary.metric, 'stable', poll);
   const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
   const withObservedShare = updateObservedTrafficShare(measured, [canary.counterGap, stable.counterGap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
   const { gate } = spec;
   let updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
-  if (gate !== undefined) updatedMetric = measureRecognisedQuery(rollout, gate, updatedMetric, { canary, stable }, now);
+  if (gate !== undefined)
+    updatedMetric = measureRecognisedQuery(rollout, spec, gate, updatedMetric, { canary, stable }, now);
   const [subject, reference] = versionUnderTest === 'canary' ? [canary, stable] : [stable, canary];
   const needsReference = gate === undefined || gate.flaw !== undefined || hasRelativeThreshold(gate);
   const noDataReason = subject.noDataReason ?? (needsReference ? reference.noDataReason : null);
@@ -114,7 +107,9 @@ export const updateCounterMetric = (
 interface Poll {
   readonly spec: EvidenceSpec;
   readonly getSample: SampleLookup;
-  readonly countFrom: Readonly<Record<VersionRole, Ms>>;
+  readonly rollout: Rollout;
+  /** The metric's state before this poll. */
+  readonly before: MetricState;
   readonly now: Ms;
 }
 
@@ -162,12 +157,9 @@ const getTotalsStartTime = (
   return uncountedSince?.[version] ?? (hasCountedCanary ? Math.min(stepSince, sampledAt ?? stepSince) : stepSince);
 };
 
-const buildCountingOptions = (
-  rollout: Rollout,
-  metric: MetricState,
-  version: VersionRole,
-  { spec, getSample, countFrom: { [version]: stepSince }, now }: Poll,
-): CountingOptions => {
+const buildCountingOptions = (metric: MetricState, version: VersionRole, poll: Poll): CountingOptions => {
+  const { rollout, spec, getSample, now } = poll;
+  const stepSince = getCountingStartTime(rollout, poll.before, version);
   const since = getTotalsStartTime(metric, version, stepSince);
   const { plan, observation } = rollout;
   const { smokeTestResult } = rollout.checks;
@@ -177,7 +169,7 @@ const buildCountingOptions = (
   const mayHaveHadWeightZero =
     listPeriodsWithoutCanary(rollout.analysis).length > 0 || (version === 'stable' && areStepsOver);
   return {
-    version: version,
+    version,
     latencyBounds: metric.streams.map(({ latencyBound }) => latencyBound),
     countFrom: since,
     stepSince,
@@ -190,16 +182,14 @@ const buildCountingOptions = (
     ...(version === 'stable' && buildUpdatedStableSeriesOptions(rollout, metric, { since, signals })),
     ...(spec.provider === undefined && { analysedSince: getAnalysisStartTime(rollout, stepSince) }),
     signals,
-    smokeRequests:
-      isScrapedCanary && smokeTestResult !== undefined
-        ? { at: smokeTestResult.at, requests: plan.smokeTests ?? [] }
-        : undefined,
+    ...(isScrapedCanary &&
+      smokeTestResult && { smokeRequests: { at: smokeTestResult.at, requests: plan.smokeTests ?? [] } }),
     mayHaveHadTraffic: (reading) => mayHaveHadTraffic(rollout, version, reading),
     stableUpdate: findStableUpdateWindow(rollout, metric, version),
     mayRouterResetCounters: signals?.podLabel === null && mayHaveHadWeightZero,
     podStatus: observation?.[version] ?? null,
     podStatusAt: observation?.polledAt ?? 0,
-    ...buildTimeBucketCountingOptions(rollout, metric, version),
+    ...buildTimeBucketCountingOptions(poll, metric.bucketsReadUntil?.[version]),
     now,
   };
 };
@@ -227,9 +217,8 @@ const lacksLatencyBound = ({ streams }: MetricState, sample: Sample): boolean =>
 const NO_CANARY_COUNTS = {
   readings: [],
   analysedReadings: [],
-  stepCounts: NO_REQUEST_COUNTS,
-  totals: NO_REQUEST_COUNTS,
-  failuresByPod: {},
+  stepCounts: ZERO_COUNTS,
+  totals: ZERO_COUNTS,
   assumedScrapes: 0,
 } as const;
 
@@ -240,34 +229,28 @@ interface VersionUpdate extends MetricUpdate, ScrapedReadings {
   readonly counts: PollCounts | null;
 }
 
-const updateVersionCounts = (
-  rollout: Rollout,
-  metric: MetricState,
-  version: VersionRole,
-  poll: Poll,
-): VersionUpdate => {
+const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Poll): VersionUpdate => {
+  const { rollout } = poll;
   const sample = poll.getSample(version);
   if (isVersionWithoutUsers(rollout, poll.spec, version)) {
     const withoutGap = closeUncountedGap(metric, version, 'no-users');
     return { ...NOT_SCRAPED, metric: withoutGap, noDataReason: null, counterGap: 'none' };
   }
-  if (
-    hasRouterDeletedIdleSeries(rollout, version, poll) ||
-    (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)
-  )
+  const isAwaitingFirstRequest = sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests;
+  if (isAwaitingFirstRequest || hasRouterDeletedIdleSeries(rollout, version, poll))
     return { ...NOT_SCRAPED, metric, noDataReason: null, counterGap: 'none' };
   const noDataReason =
     describeUnusableSample(sample, version) ??
     describeMissingCounters(poll.spec, version, sample) ??
-    describeFallingCounters(rollout, metric, version, sample);
+    describeFallingCounters(rollout, metric.name, version, sample);
   if (noDataReason !== null || (sample?.kind !== 'counters' && sample?.kind !== 'buckets'))
     return { ...NOT_SCRAPED, metric, noDataReason: noDataReason ?? '', counterGap: 'open' };
-  const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(rollout, metric, version, poll));
+  const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(metric, version, poll));
   const { verifiedAt } = rollout.stage;
   const verifiedReadings = verifiedAt === null ? [] : pollCounts.readings.filter(({ from }) => from >= verifiedAt);
   const scrapes = countScrapesPerPod(
     verifiedReadings,
-    sample.hasDirectScrape === true ? rollout.plan.timings.counterIntervalMs : null,
+    sample.hasDirectScrape ? rollout.plan.timings.counterIntervalMs : null,
   );
   // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
   const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
@@ -316,21 +299,13 @@ const learnBurstSize = (
   if (calibration.learnsDispersion !== true) return metric;
   const recordCounts =
     version === metric.versionUnderTest ? recordFailureBurstsOfTestedVersion : addReferenceCountsToDispersionEstimate;
-  const listPodCounts = (index: number): readonly PodScrapeCounts[] =>
-    analysedReadings.map(({ pod, to, requests, failures }) => ({
-      pod: pod ?? '',
-      at: to,
-      requests,
-      failures: Math.min(requests, failures[index] ?? 0),
-    }));
-  const streams = metric.streams.map((stream, index) => ({
-    ...stream,
-    overdispersion: recordCounts(
-      stream.overdispersion ?? createDispersionState(calibration),
-      listPodCounts(index),
-      plan.timings.counterIntervalMs,
-    ),
-  }));
+  const streams = metric.streams.map((stream, index) => {
+    const counts = analysedReadings.map(({ pod, to, requests, failures }) => {
+      return { pod: pod ?? '', at: to, requests, failures: Math.min(requests, failures[index] ?? 0) };
+    });
+    const before = stream.overdispersion ?? createDispersionState(calibration);
+    return { ...stream, overdispersion: recordCounts(before, counts, plan.timings.counterIntervalMs) };
+  });
   return { ...metric, streams };
 };
 
@@ -341,9 +316,9 @@ const learnBurstSize = (
  */
 const describeFallingCounters = (
   { phase, plan }: Rollout,
-  { name }: MetricState,
+  name: string,
   version: VersionRole,
-  sample: Sample | undefined,
+  sample?: Sample,
 ): string | null => {
   if (phase !== 'progressing' || getMetricCalibration(plan.analysis, name).history !== null) return null;
   const key = findNonCounterSelectorKey(sample);
@@ -355,11 +330,7 @@ const describeFallingCounters = (
  * Explains which counters or buckets a sample lacks, or returns null. A histogram must have the user's `bound`, but its
  * other bounds may differ between the versions.
  */
-const describeMissingCounters = (
-  spec: EvidenceSpec,
-  version: VersionRole,
-  sample: Sample | undefined,
-): string | null => {
+const describeMissingCounters = (spec: EvidenceSpec, version: VersionRole, sample?: Sample): string | null => {
   if (spec.kind === 'counted') {
     if (sample?.kind !== 'counters') return `no counters from the ${version}`;
     return sample.requests.length === 0 ? `no data from the ${version}` : null;
@@ -380,13 +351,10 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   restartFingerprints: pollCounts.restartFingerprints,
   listedRoutes: pollCounts.listedRoutes,
   ...(pollCounts.directScrapeSums && { directScrapeSums: pollCounts.directScrapeSums }),
-  streams: metric.streams.map((stream, index) => ({
-    ...stream,
-    total: {
-      ...stream.total,
-      [version]: addUserCounts(stream.total[version], sumUserCounts(pollCounts.analysedReadings, index)),
-    },
-  })),
+  streams: metric.streams.map(({ total, ...stream }, index) => {
+    const added = sumUserCounts(pollCounts.analysedReadings, index);
+    return { ...stream, total: { ...total, [version]: addUserCounts(total[version], added) } };
+  }),
   step: { ...metric.step, [version]: addUserCounts(metric.step[version], pollCounts.stepCounts) },
   total: { ...metric.total, [version]: addUserCounts(metric.total[version], pollCounts.totals) },
   ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
@@ -394,39 +362,31 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasOverSubtracted: true }),
   ...(version === 'canary' &&
     pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),
-  ...(version === 'canary' && { failuresByPod: mergeFailuresByPod(metric.failuresByPod, pollCounts.failuresByPod) }),
+  ...(version === 'canary' &&
+    metric.streams[0]?.latencyBound === null && { failuresByPod: addFailuresByPod(metric, pollCounts.readings) }),
   ...(version === 'canary' && pollCounts.scrapedUntil !== null && { scrapedUntil: pollCounts.scrapedUntil }),
 });
 
-const accumulateRouteCounts = (
-  { counts, assumedProbeCounts }: MetricState,
-  version: VersionRole,
-  readings: readonly ScrapeReading[],
-): Pick<MetricState, 'counts' | 'assumedProbeCounts'> => {
-  const add = (
-    sums: MetricState['counts'],
-    added: readonly Pick<ScrapeReading, 'counts'>[],
-  ): NonNullable<MetricState['counts']> => {
+const accumulateRouteCounts = (metric: MetricState, version: VersionRole, readings: readonly ScrapeReading[]) => {
+  const add = (sums: MetricState['counts'], added: readonly Pick<ScrapeReading, 'counts'>[]) => {
     const before = sums ?? { stable: {}, canary: {} };
     return { ...before, [version]: addRouteCounts([before[version], ...added.map((reading) => reading.counts)]) };
   };
   const probes = readings.flatMap(({ assumedProbes }) => assumedProbes ?? []);
-  return {
-    counts: add(counts, readings),
-    ...(probes.length > 0 && { assumedProbeCounts: add(assumedProbeCounts, probes) }),
-  };
+  const counts = add(metric.counts, readings);
+  return probes.length === 0 ? { counts } : { counts, assumedProbeCounts: add(metric.assumedProbeCounts, probes) };
 };
 
-const mergeFailuresByPod = (
-  previous: MetricState['failuresByPod'],
-  additional: MetricState['failuresByPod'],
-): MetricState['failuresByPod'] => {
-  const merged = new Map(Object.entries(previous));
-  for (const [name, failures] of Object.entries(additional)) {
-    const pod = name.slice(0, MAX_POD_NAME_LENGTH);
-    merged.set(pod, (merged.get(pod) ?? 0) + failures);
+const addFailuresByPod = (
+  { failuresByPod }: MetricState,
+  readings: readonly ScrapeReading[],
+): Record<string, number> => {
+  const merged = new Map(Object.entries(failuresByPod));
+  for (const { pod, failures } of readings) {
+    const name = pod?.slice(0, MAX_POD_NAME_LENGTH);
+    if (name !== undefined && failures[0]) merged.set(name, (merged.get(name) ?? 0) + failures[0]);
   }
-  return Object.fromEntries([...merged].slice(0, MAX_TRACKED_PODS));
+  return Object.fromEntries([...merged].slice(0, MAX_PODS_WITH_FAILURES));
 };
 
 /**
@@ -434,11 +394,8 @@ const mergeFailuresByPod = (
  * sample, so that no request is counted twice. If the step's weight is still in place, counting continues exactly at
  * that sample, so that no request is skipped.
  */
-const getCountingStartTime = (
-  rollout: Rollout,
-  { cursors, sampledAt, uncountedSince }: MetricState,
-  version: VersionRole,
-): Ms => {
+const getCountingStartTime = (rollout: Rollout, metric: MetricState, version: VersionRole): Ms => {
+  const { cursors, sampledAt, uncountedSince } = metric;
   const resumedFrom = uncountedSince?.[version] ?? (Object.keys(cursors).length === 0 ? sampledAt : null);
   const isResumed = resumedFrom !== null;
   const countsFromStepStart =
@@ -471,13 +428,11 @@ export const getFirstBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms
  * providers.
  */
 const buildTimeBucketCountingOptions = (
-  rollout: Rollout,
-  { name, bucketsReadUntil }: MetricState,
-  version: VersionRole,
+  { rollout, spec: { provider } }: Poll,
+  readUntil = 0,
 ): Partial<CountingOptions> => {
-  const provider = rollout.plan.metrics.find((spec) => spec.name === name)?.provider;
   if (provider === undefined) return {};
-  const countFrom = Math.max(getFirstBucketStart(rollout, provider), bucketsReadUntil?.[version] ?? 0);
+  const countFrom = Math.max(getFirstBucketStart(rollout, provider), readUntil);
   return {
     countFrom,
     stepSince: Math.max(countFrom, rollout.record.steps.at(-1)?.startedAt ?? 0),

@@ -1,323 +1,32 @@
-import type { Evidence, RequestCounts } from '../../../base/model/evidence.ts';
-import type { Backtest, BacktestRemedy } from '../../../base/model/forecast.ts';
-import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
-import type { Ms } from '../../../base/util/units.ts';
-import { findObviousFailure } from '../comparison/backstop.ts';
-import { addRequestCounts, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from '../comparison/evidence.ts';
-import {
-  type AnalysisContext,
-  analyseMetrics,
-  buildEvidenceSettings,
-  type EvidenceSpec,
-  type MetricInput,
-  ODDS_THRESHOLDS,
-} from '../comparison/verdict.ts';
-import type { PodInterval } from '../service/history.ts';
-
 // The A/A backtest replays the canary analysis on stable's history.
 
-/**
- * The bound on the error test's false positives with `odds: balanced`. A higher rate indicates that failures are not
- * split between pods in proportion to their requests.
- */
-export const MAX_FALSE_POSITIVE_RATE = 1 / 30;
-
-export const hasTooManyFalsePositives = (rolledBack: number, releases: number): boolean =>
-  rolledBack > MAX_FALSE_POSITIVE_RATE * releases;
-
-/**
- * Replays the analysis on stable's history, with each pod in turn playing the canary against the others. The history is
- * cut into consecutive windows as long as the plan, ending at the newest sample. If the plan is longer than the
- * history, only its first part is replayed.
- */
-export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPlan): Backtest => {
-  const grid = divideHistoryIntoTimeSlots(history, plan);
-  if (grid === null) return { kind: 'impossible', why: 'short' };
-  if (grid.podNames.length < 2) return { kind: 'impossible', why: 'pods' };
-  const trials = listBacktestTrials(grid, plan);
-  if (trials.length === 0) return { kind: 'impossible', why: 'short' };
-  const verdicts = trials.map((trial) => ({ trial, ...replayBacktestTrial(grid, history, plan, trial) }));
-  const rolledBackTrials = verdicts.filter(({ rolledBack }) => rolledBack);
-  const isTooMany = hasTooManyFalsePositives(rolledBackTrials.length, trials.length);
-  return {
-    kind: 'replayed',
-    testedPodCount: new Set(trials.map(({ podIndex }) => podIndex)).size,
-    windowMs: countTimeSlotsPerTrial(grid, plan) * plan.pollIntervalMs,
-    runCount: trials.length,
-    rollbackCount: rolledBackTrials.length,
-    heldCount: verdicts.filter(({ wasHeld, rolledBack }) => wasHeld && !rolledBack).length,
-    failedRunsByMetric: countByName(verdicts.flatMap(({ failedMetrics }) => failedMetrics)),
-    remedies: isTooMany
-      ? findFalsePositiveRemedies({ grid, histories: history, plan, rolledBackTrials, trialCount: trials.length })
-      : [],
-  };
-};
-
-const countByName = (names: readonly string[]): Readonly<Record<string, number>> => {
-  const counts = new Map<string, number>();
-  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
-  return Object.fromEntries(counts);
-};
-
-// --- Replaying a trial ------------------------------------------------------------
-
-interface TrialResult {
-  readonly rolledBack: boolean;
-  readonly wasHeld: boolean;
-  /** The names of the metrics that failed the analysis in this simulated release. */
-  readonly failedMetrics: readonly string[];
-}
-
-/** The replay state of one error or latency test: its evidence, and each version's counts that are not paired yet. */
-interface ReplayStream {
-  readonly evidence: Evidence;
-  readonly subject: RequestCounts | null;
-  readonly reference: RequestCounts | null;
-}
-
-const EMPTY_REPLAY_STREAM: ReplayStream = { evidence: NO_EVIDENCE, subject: null, reference: null };
-
-const replayBacktestTrial = (
-  grid: HistoryGrid,
-  history: readonly MetricHistory[],
-  plan: BacktestPlan,
-  { podIndex, startSlot, endSlot }: Trial,
-): TrialResult => {
-  let replayStreams = grid.streamsByMetric.map((streams) => streams.map(() => EMPTY_REPLAY_STREAM));
-  const failedMetrics = new Set<string>();
-  let wasHeld = false;
-  for (let cell = startSlot; cell < endSlot; cell += 1) {
-    const step = findStepAtTime(plan, (cell - startSlot) * plan.pollIntervalMs);
-    replayStreams = history.map((metric, index) =>
-      (grid.streamsByMetric[index] ?? []).map((stream, at) => {
-        const before = replayStreams[index]?.[at] ?? EMPTY_REPLAY_STREAM;
-        const next = addTimeSlotCounts(before, stream, podIndex, cell);
-        if (next.subject === null || next.reference === null) return next;
-        const tick = { step, subject: next.subject, reference: next.reference, referenceUpperLimit: null };
-        const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, stream.latencyBound);
-        return { ...EMPTY_REPLAY_STREAM, evidence: updateEvidence(before.evidence, tick, settings) };
-      }),
-    );
-    if (!canReachHoldThreshold(replayStreams, plan)) continue;
-    const verdicts = analyseMetrics(
-      buildBacktestMetricInputs(grid, history, replayStreams),
-      buildBacktestAnalysisContext(history, plan),
-    );
-    const failing = history.filter((_, index) => verdicts[index]?.kind === 'failed');
-    for (const { spec } of failing) failedMetrics.add(spec.name);
-    if (failing.some(({ spec }) => !spec.dryRun))
-      return { rolledBack: true, wasHeld, failedMetrics: [...failedMetrics] };
-    // A suspect metric delays the rollout only at the end of a step, so a `held` verdict earlier in the step is not
-    // counted.
-    const isStepEnd =
-      cell + 1 === endSlot || findStepAtTime(plan, (cell + 1 - startSlot) * plan.pollIntervalMs) !== step;
-    wasHeld ||=
-      isStepEnd && verdicts.some(({ kind }, index) => kind === 'held' && history[index]?.spec.dryRun === false);
-  }
-  return { rolledBack: false, wasHeld, failedMetrics: [...failedMetrics] };
-};
-
-/**
- * A cheap check that lets the backtest skip the full analysis. The evidence score is a mean of likelihood ratios, so it
- * cannot reach a threshold unless one of those ratios does.
- */
-const canReachHoldThreshold = (
-  replayStreams: readonly (readonly ReplayStream[])[],
-  { analysis }: BacktestPlan,
-): boolean => {
-  const limit = Math.log(Math.min(analysis.holdOdds, analysis.rollbackOdds));
-  const reachesLimit = (logs: readonly number[]): boolean => logs.some((log) => log >= limit);
-  return replayStreams.some((streams) =>
-    streams.some(
-      ({ evidence }) =>
-        evidence.starts.some(({ logRatios }) => reachesLimit(logRatios)) ||
-        reachesLimit(evidence.ceiling.subject) ||
-        findObviousFailure(evidence, null) !== null,
-    ),
-  );
-};
-
-/**
- * Adds one time slot of history to the backtest's pending counts. The pod that plays the canary and the other pods are
- * thereby counted over the same time.
- */
-const addTimeSlotCounts = (
-  before: ReplayStream,
-  { countsByPod, allPods }: StreamGrid,
-  pod: number,
-  cell: number,
-): ReplayStream => {
-  const podGrid = countsByPod[pod];
-  const podCounts = getTimeSlotCounts(podGrid, cell);
-  const allCounts = getTimeSlotCounts(allPods, cell);
-  const others = {
-    requests: allCounts.requests - podCounts.requests,
-    failures: allCounts.failures - podCounts.failures,
-  };
-  const [podIncrements, allIncrements] = [podGrid?.incrementCounts[cell] ?? 0, allPods.incrementCounts[cell] ?? 0];
-  return {
-    evidence: before.evidence,
-    subject: podIncrements === 0 ? before.subject : addRequestCounts(before.subject ?? ZERO_COUNTS, podCounts),
-    reference:
-      allIncrements === podIncrements ? before.reference : addRequestCounts(before.reference ?? ZERO_COUNTS, others),
-  };
-};
-
-const findStepAtTime = ({ steps }: BacktestPlan, ms: Ms): number => {
-  let end = 0;
-  const index = steps.findIndex((step) => {
-    end += step.ms;
-    return ms < end;
-  });
-  return index < 0 ? steps.length - 1 : index;
-};
-
-const ZERO_COUNTS_BY_VERSION = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
-const NO_PENDING_COUNTS = { stable: null, canary: null };
-
-const buildBacktestMetricInputs = (
-  grid: HistoryGrid,
-  history: readonly MetricHistory[],
-  replayStreams: readonly (readonly ReplayStream[])[],
-): readonly MetricInput[] =>
-  history.map(({ spec }, index) => ({
-    spec,
-    state: {
-      step: ZERO_COUNTS_BY_VERSION,
-      failuresByPod: {},
-      streams: (grid.streamsByMetric[index] ?? []).map(({ latencyBound }, at) => ({
-        latencyBound,
-        pending: NO_PENDING_COUNTS,
-        total: ZERO_COUNTS_BY_VERSION,
-        evidence: replayStreams[index]?.[at]?.evidence ?? NO_EVIDENCE,
-      })),
-    },
-  }));
-
-const buildBacktestAnalysisContext = (
-  history: readonly MetricHistory[],
-  { analysis, steps }: BacktestPlan,
-): AnalysisContext => ({
-  analysis: {
-    ...analysis,
-    calibrations: Object.fromEntries(history.map(({ spec, calibration }) => [spec.name, calibration])),
-  },
-  versionUnderTest: 'canary',
-  stepCount: steps.length,
-  hasReachedMaxHold: false,
-  isLastStep: false,
-  canaryPods: 1,
-});
-
-// --- Remedies for false positives -------------------------------------------------
-
-const PHI_FACTORS = [1.5, 2, 3, 4, 6, 10];
-const FLOOR_FACTORS = [2, 3, 5];
-
-interface FalsePositives {
-  readonly grid: HistoryGrid;
-  readonly histories: readonly MetricHistory[];
-  readonly plan: BacktestPlan;
-  readonly rolledBackTrials: readonly { readonly trial: Trial; readonly failedMetrics: readonly string[] }[];
-  readonly trialCount: number;
-}
-
-/**
- * Finds settings that reduce the backtest's false positives enough: a higher rollback threshold, a `floor`, or a larger
- * dispersion factor (phi). Each is tried on its own, and its mildest sufficient value is returned.
- *
- * Only the simulated releases that were rolled back are replayed, because no remedy can push another release's score
- * over the threshold. For phi, this holds because a power mean falls with its exponent.
- */
-const findFalsePositiveRemedies = ({
-  grid,
-  histories,
-  plan,
-  rolledBackTrials,
-  trialCount,
-}: FalsePositives): readonly BacktestRemedy[] => {
-  const [name = ''] =
-    Object.entries(countByName(rolledBackTrials.flatMap(({ failedMetrics }) => failedMetrics))).sort(
-      ([, a], [, b]) => b - a,
-    )[0] ?? [];
-  const noisiestMetric = histories.find(({ spec }) => spec.name === name);
-  if (noisiestMetric === undefined) return [];
-  const countRemainingRollbacks = (
-    change: (metric: MetricHistory) => MetricHistory,
-    analysis: PlannedAnalysis = plan.analysis,
-  ): number => {
-    const metrics = histories.map((metric) => (metric === noisiestMetric ? change(metric) : metric));
-    return rolledBackTrials.filter(
-      ({ trial }) => replayBacktestTrial(grid, metrics, { ...plan, analysis }, trial).rolledBack,
-    ).length;
-  };
-  const isStrict = plan.analysis.rollbackOdds >= ODDS_THRESHOLDS.strict.rollbackOdds;
-  const tryStrictOdds = (): BacktestRemedy => ({
-    kind: 'strict',
-    rolledBack: countRemainingRollbacks((metric) => metric, { ...plan.analysis, ...ODDS_THRESHOLDS.strict }),
-  });
-  const floors = FLOOR_FACTORS.map((factor) =>
-    roundUpToTwoDigits(factor * computeHistoricalFailureRatio(noisiestMetric)),
-  ).map((floor) => (): BacktestRemedy => {
-    const rolledBack = countRemainingRollbacks((metric) => ({ ...metric, spec: { ...metric.spec, floor } }));
-    return { kind: 'floor', metric: name, floor, rolledBack };
-  });
-  const phis = PHI_FACTORS.map((factor) => factor * noisiestMetric.calibration.dispersion).map(
-    (dispersion) => (): BacktestRemedy => {
-      const rolledBack = countRemainingRollbacks((metric) => ({
-        ...metric,
-        calibration: { ...metric.calibration, dispersion },
-      }));
-      return { kind: 'dispersion', metric: name, dispersion, rolledBack };
-    },
-  );
-  const canSetFloor = noisiestMetric.spec.kind === 'counted' && noisiestMetric.spec.floor === null;
-  return [isStrict ? [] : [tryStrictOdds], canSetFloor ? floors : [], phis].flatMap((group) =>
-    findFirstSufficientCandidate(group, ({ rolledBack }) => !hasTooManyFalsePositives(rolledBack, trialCount)),
-  );
-};
-
-/**
- * Evaluates the candidates one at a time and stops at the first that is sufficient, because each needs a full replay of
- * the backtest.
- */
-const findFirstSufficientCandidate = <T>(
-  factories: readonly (() => T)[],
-  isSufficient: (value: T) => boolean,
-): readonly T[] => {
-  for (const create of factories) {
-    const value = create();
-    if (isSufficient(value)) return [value];
-  }
-  return [];
-};
-
-const computeHistoricalFailureRatio = ({ streams }: MetricHistory): number => {
-  const ticks = streams[0]?.intervals ?? [];
-  const requests = ticks.reduce((sum, tick) => sum + tick.requests, 0);
-  return requests === 0 ? 0 : ticks.reduce((sum, tick) => sum + tick.failures, 0) / requests;
-};
-
-/** Rounds a ratio up to two significant digits, as a user would write it in the config. */
-const roundUpToTwoDigits = (ratio: number): number => {
-  if (ratio <= 0) return 0;
-  const unit = 10 ** (Math.floor(Math.log10(ratio)) - 1);
-  return Number((Math.ceil(ratio / unit) * unit).toPrecision(2));
-};
-
-// The rest of this file lays out stable's history on a time grid for the A/A backtest.
+import type { Evidence, RequestCounts } from '../../../base/model/evidence.ts';
+import type { Backtest, BacktestRemedy } from '../../../base/model/forecast.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
+import { sumBy } from '../../../base/util/sums.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { findObviousFailure } from '../comparison/backstop.ts';
+import {
+  addRequestCounts,
+  computeFailureRatio,
+  NO_EVIDENCE,
+  sumRequestCounts,
+  updateEvidence,
+  ZERO_COUNTS,
+} from '../comparison/evidence.ts';
+import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../comparison/verdict.ts';
+import { subtractUserCounts } from '../counting/user-counts.ts';
+import type { PodInterval } from '../service/history.ts';
+import { findHistoryEnd, measureTimeSpan } from '../service/history.ts';
+import { analyseSimulatedMetrics } from './simulate.ts';
 
 /** One metric's counts on stable's pods before the rollout. */
 export interface MetricHistory {
   readonly spec: EvidenceSpec;
   readonly calibration: Calibration;
-  readonly streams: readonly StreamHistory[];
-}
-
-interface StreamHistory {
-  /** The latency bound in the histogram's unit. Null if failed requests are counted instead of slow ones. */
-  readonly latencyBound: number | null;
-  readonly intervals: readonly PodInterval[];
+  /** An error metric has one entry without a bound. A latency metric has one for each histogram bound. */
+  readonly streams: readonly { readonly latencyBound: number | null; readonly intervals: readonly PodInterval[] }[];
 }
 
 /** The part of a rollout plan that the backtest needs. */
@@ -328,149 +37,174 @@ export interface BacktestPlan {
   readonly analysis: PlannedAnalysis;
 }
 
-/** Stable's history, divided into time slots (cells) of one poll interval each. */
-interface HistoryGrid {
-  readonly podNames: readonly string[];
-  readonly slotCount: number;
-  /**
-   * Each metric's counts by time slot, in the order of the backtest's input. An error metric has one entry, and a
-   * latency metric has one for each histogram bound.
-   */
-  readonly streamsByMetric: readonly (readonly StreamGrid[])[];
-}
+/** The counts in each time slot. A slot without a scrape is empty. */
+type Slots = (RequestCounts | undefined)[];
 
-interface StreamGrid {
+interface SlottedStream {
   readonly latencyBound: number | null;
-  /** The counts of each pod, in the same order as the pod names in `HistoryGrid.podNames`. */
-  readonly countsByPod: readonly PodGrid[];
-  readonly allPods: PodGrid;
+  readonly slotsByPod: ReadonlyMap<string, Slots>;
+  readonly allPods: Slots;
 }
 
-/**
- * A pod's counts in each time slot. `incrementCounts` is the number of counter increments in the slot, including those
- * of zero.
- */
-interface PodGrid {
-  readonly requests: Float64Array;
-  readonly failures: Float64Array;
-  readonly incrementCounts: Uint16Array;
-}
+type SlottedMetric = Omit<MetricHistory, 'streams'> & { readonly streams: readonly SlottedStream[] };
 
-/** One simulated release: the index of the pod that plays the canary, and the range of time slots. */
-interface Trial {
-  readonly podIndex: number;
-  readonly startSlot: number;
-  readonly endSlot: number;
-}
+/** One simulated release: the pod that plays the canary, and its range of time slots. */
+type Trial = { readonly pod: string; readonly start: number; readonly end: number };
 
 /** Limits the time slots that the backtest replays, over all pods and metrics, to about one second of computation. */
 const MAX_REPLAYED_TIME_SLOTS = 200_000;
 
 /**
- * Puts each counter increment into the time slot in which it ends, because the live analysis would see it then. Returns
- * null if the history is shorter than one slot.
+ * The bound on the error test's false positives with `odds: balanced`. A higher rate indicates that failures are not
+ * split between pods in proportion to their requests.
  */
-const divideHistoryIntoTimeSlots = (
-  history: readonly MetricHistory[],
-  { pollIntervalMs }: BacktestPlan,
-): HistoryGrid | null => {
-  const { from, to, pods } = measureHistoryExtent(history);
-  const slotCount = Math.floor((to - from) / pollIntervalMs);
-  if (!(slotCount >= 1)) return null;
-  const podIndexes = new Map(pods.map((pod, index) => [pod, index]));
-  // The oldest part of the history is dropped if it does not fill a whole time slot.
-  const start = to - slotCount * pollIntervalMs;
-  const buildStreamGrid = ({ latencyBound, intervals }: StreamHistory): StreamGrid => {
-    const [allPods, podGrids] = [
-      createEmptyPodTimeSlots(slotCount),
-      pods.map(() => createEmptyPodTimeSlots(slotCount)),
-    ];
-    for (const tick of intervals) {
-      const cell = Math.ceil((tick.to - start) / pollIntervalMs) - 1;
-      const pod = podGrids[podIndexes.get(tick.pod) ?? -1];
-      if (cell < 0 || cell >= slotCount || pod === undefined) continue;
-      addScrapeCountsToTimeSlot(pod, cell, tick);
-      addScrapeCountsToTimeSlot(allPods, cell, tick);
-    }
-    return { latencyBound, countsByPod: podGrids, allPods };
+const MAX_FALSE_POSITIVE_RATE = 1 / 30;
+
+export const hasTooManyFalsePositives = (rolledBack: number, releases: number): boolean =>
+  rolledBack > MAX_FALSE_POSITIVE_RATE * releases;
+
+/**
+ * Replays the analysis on stable's history, with each pod in turn playing the canary against the others. The history is
+ * cut into consecutive windows as long as the plan, ending at the newest sample. If the plan is longer than the
+ * history, only its first part is replayed. With very many pods, only a sample of them is used.
+ */
+export const runBacktest = (histories: readonly MetricHistory[], plan: BacktestPlan): Backtest => {
+  const { pollIntervalMs: slotMs } = plan;
+  const intervals = histories.flatMap(({ streams }) => streams.flatMap((stream) => stream.intervals));
+  const slotCount = Math.floor(measureTimeSpan(intervals) / slotMs);
+  const pods = [...new Set(intervals.map(({ pod }) => pod))].sort();
+  if (slotCount < 1 || pods.length < 2) return { kind: 'impossible', why: slotCount < 1 ? 'short' : 'pods' };
+
+  const from = findHistoryEnd(intervals) - slotCount * slotMs;
+  const metrics = histories.map((history) => divideIntoSlots(history, from, slotMs));
+  const streams = metrics.flatMap((metric) => metric.streams);
+  const length = Math.min(slotCount, Math.max(1, Math.ceil(sumBy(plan.steps, ({ ms }) => ms) / slotMs)));
+  const firstSlot = slotCount % length;
+  const stride = Math.ceil((pods.length * (slotCount - firstSlot) * streams.length) / MAX_REPLAYED_TIME_SLOTS);
+  const trials: Trial[] = [];
+  for (let start = firstSlot; start < slotCount; start += length)
+    for (const pod of pods.filter((_, index) => index % stride === 0)) trials.push({ pod, start, end: start + length });
+  const runs = trials.filter((trial) => hasTraffic(streams[0], trial)).map((trial) => replay(metrics, plan, trial));
+  if (runs.length === 0) return { kind: 'impossible', why: 'short' };
+
+  const rollbacks = runs.filter(({ isRolledBack }) => isRolledBack);
+  const failedNames = runs.flatMap(({ failedMetrics }) => [...failedMetrics]);
+  const failures = Map.groupBy(failedNames, (name) => name);
+  const isTooMany = hasTooManyFalsePositives(rollbacks.length, runs.length);
+  return {
+    kind: 'replayed',
+    testedPodCount: new Set(runs.map(({ pod }) => pod)).size,
+    windowMs: length * slotMs,
+    runCount: runs.length,
+    rollbackCount: rollbacks.length,
+    heldCount: runs.filter(({ wasHeld, isRolledBack }) => wasHeld && !isRolledBack).length,
+    failedRunsByMetric: Object.fromEntries([...failures].map(([name, { length }]) => [name, length])),
+    remedies: isTooMany ? findRemedies(metrics, plan, rollbacks, runs.length) : [],
   };
-  return { podNames: pods, slotCount, streamsByMetric: history.map(({ streams }) => streams.map(buildStreamGrid)) };
 };
 
-const measureHistoryExtent = (history: readonly MetricHistory[]) => {
-  let [from, to] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
-  const pods = new Set<string>();
-  for (const { streams } of history)
-    for (const { intervals } of streams)
-      for (const tick of intervals) {
-        from = Math.min(from, tick.from);
-        to = Math.max(to, tick.to);
-        pods.add(tick.pod);
-      }
-  return { from, to, pods: [...pods].sort() };
+/** Puts each scrape's counts into the time slot in which it ends, because the live analysis would see them then. */
+const divideIntoSlots = (history: MetricHistory, from: Ms, slotMs: Ms): SlottedMetric => {
+  const toSlots = (intervals: readonly PodInterval[]): Slots => {
+    const slots: Slots = [];
+    for (const interval of intervals.filter(({ to }) => to > from)) {
+      const index = Math.ceil((interval.to - from) / slotMs) - 1;
+      slots[index] = addRequestCounts(slots[index] ?? ZERO_COUNTS, interval);
+    }
+    return slots;
+  };
+  const streams = history.streams.map(({ latencyBound, intervals }) => {
+    const slotsByPod = new Map([...Map.groupBy(intervals, ({ pod }) => pod)].map(([pod, own]) => [pod, toSlots(own)]));
+    return { latencyBound, slotsByPod, allPods: toSlots(intervals) };
+  });
+  return { ...history, streams };
 };
 
-const createEmptyPodTimeSlots = (cells: number): PodGrid => ({
-  requests: new Float64Array(cells),
-  failures: new Float64Array(cells),
-  incrementCounts: new Uint16Array(cells),
-});
-
-const addScrapeCountsToTimeSlot = (pod: PodGrid, cell: number, { requests, failures }: PodInterval): void => {
-  pod.requests[cell] = (pod.requests[cell] ?? 0) + requests;
-  pod.failures[cell] = (pod.failures[cell] ?? 0) + failures;
-  pod.incrementCounts[cell] = (pod.incrementCounts[cell] ?? 0) + 1;
+/** A trial is only valid if its pod existed for the whole time, and both that pod and the others had requests. */
+const hasTraffic = (stream: SlottedStream | undefined, { pod, start, end }: Trial): boolean => {
+  const own = stream?.slotsByPod.get(pod) ?? [];
+  const quarter = Math.max(1, Math.floor((end - start) / 4));
+  const existed = own.slice(start, start + quarter).some(Boolean) && own.slice(end - quarter, end).some(Boolean);
+  const countRequests = (slots: Slots): number => sumBy(slots.slice(start, end), (counts) => counts?.requests ?? 0);
+  return existed && countRequests(own) > 0 && countRequests(stream?.allPods ?? []) > countRequests(own);
 };
 
-const getTimeSlotCounts = (pod: PodGrid | undefined, cell: number): RequestCounts => ({
-  requests: pod?.requests[cell] ?? 0,
-  failures: pod?.failures[cell] ?? 0,
-});
+/** Returns one test's evidence after each slot. Counts wait until both versions have some, as in a rollout. */
+const replayStream = (metric: SlottedMetric, stream: SlottedStream, plan: BacktestPlan, trial: Trial) => {
+  const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, stream.latencyBound);
+  let [evidence, subject, both] = [NO_EVIDENCE, ZERO_COUNTS, ZERO_COUNTS];
+  return Array.from({ length: trial.end - trial.start }, (_, index) => {
+    subject = addRequestCounts(subject, stream.slotsByPod.get(trial.pod)?.[trial.start + index] ?? ZERO_COUNTS);
+    both = addRequestCounts(both, stream.allPods[trial.start + index] ?? ZERO_COUNTS);
+    if (subject.requests > 0 && both.requests > subject.requests) {
+      const observation = { step: findStepOfSlot(plan, index), subject, reference: subtractUserCounts(both, subject) };
+      [evidence, subject, both] = [updateEvidence(evidence, observation, settings), ZERO_COUNTS, ZERO_COUNTS];
+    }
+    return { latencyBound: stream.latencyBound, evidence };
+  });
+};
 
-/** Returns the plan's length in time slots, capped at the length of the history. */
-const countTimeSlotsPerTrial = ({ slotCount }: HistoryGrid, { steps, pollIntervalMs }: BacktestPlan): number =>
-  Math.min(slotCount, Math.max(1, Math.ceil(steps.reduce((sum, { ms }) => sum + ms, 0) / pollIntervalMs)));
+const findStepOfSlot = ({ steps, pollIntervalMs }: BacktestPlan, index: number): number =>
+  steps.findLastIndex((_, step) => sumBy(steps.slice(0, step), ({ ms }) => ms) <= index * pollIntervalMs);
+
+/** The score is a mean of likelihood ratios, so the analysis can be skipped while none of them reaches a threshold. */
+const isSuspect = (evidence: Evidence, { analysis }: BacktestPlan): boolean => {
+  const logs = [...evidence.starts.flatMap(({ logRatios }) => logRatios), ...evidence.ceiling.subject];
+  return Math.max(...logs) >= Math.log(analysis.holdOdds) || findObviousFailure(evidence, null) !== null;
+};
+
+const replay = (metrics: readonly SlottedMetric[], plan: BacktestPlan, trial: Trial) => {
+  const tests = metrics.map((metric) => metric.streams.map((stream) => replayStream(metric, stream, plan, trial)));
+  const run = { ...trial, isRolledBack: false, wasHeld: false, failedMetrics: new Set<string>() };
+  for (let slot = 0; slot < trial.end - trial.start && !run.isRolledBack; slot += 1) {
+    const current = metrics.map((metric, at) => ({
+      ...metric,
+      streams: tests[at]?.flatMap((test) => test[slot] ?? []) ?? [],
+    }));
+    if (!current.some(({ streams }) => streams.some(({ evidence }) => isSuspect(evidence, plan)))) continue;
+    const verdicts = analyseSimulatedMetrics(current, plan);
+    // A suspect metric delays the rollout only at the end of a step.
+    const isStepEnd =
+      trial.start + slot + 1 === trial.end || findStepOfSlot(plan, slot + 1) > findStepOfSlot(plan, slot);
+    for (const [index, { spec }] of metrics.entries()) {
+      const kind = verdicts[index]?.kind;
+      if (kind === 'failed') run.failedMetrics.add(spec.name);
+      run.isRolledBack ||= kind === 'failed' && !spec.dryRun;
+      run.wasHeld ||= kind === 'held' && isStepEnd && !spec.dryRun;
+    }
+  }
+  return run;
+};
+
+/** The floors that are tried, as multiples of stable's error rate. */
+const FLOOR_FACTORS = [2, 3, 5];
 
 /**
- * Lists one simulated release for each pod in each time window. With very many pods, only a sample of them is used. The
- * windows are consecutive, and end where the history ends.
+ * Finds the settings that reduce the backtest's false positives enough: `odds: strict`, or the lowest sufficient
+ * `floor`. Only the runs that were rolled back are replayed, because neither setting can raise a score.
  */
-const listBacktestTrials = (grid: HistoryGrid, plan: BacktestPlan): readonly Trial[] => {
-  const length = countTimeSlotsPerTrial(grid, plan);
-  const windows = Math.floor(grid.slotCount / length);
-  const streams = grid.streamsByMetric.reduce((sum, streamGrids) => sum + streamGrids.length, 0);
-  const stride = Math.max(1, Math.ceil((grid.podNames.length * windows * length * streams) / MAX_REPLAYED_TIME_SLOTS));
-  const pods = grid.podNames.map((_, index) => index).filter((index) => index % stride === 0);
-  return Array.from({ length: windows }, (_, index) => grid.slotCount - (windows - index) * length).flatMap(
-    (startSlot) =>
-      pods
-        .map((podIndex) => ({ podIndex, startSlot, endSlot: startSlot + length }))
-        .filter((trial) => hasTrafficThroughoutTrial(grid, trial)),
-  );
+const findRemedies = (
+  metrics: readonly SlottedMetric[],
+  plan: BacktestPlan,
+  rollbacks: readonly ReturnType<typeof replay>[],
+  runCount: number,
+): readonly BacktestRemedy[] => {
+  const countRollbacks = (changed: readonly SlottedMetric[], analysis: PlannedAnalysis): number =>
+    rollbacks.filter((trial) => replay(changed, { ...plan, analysis }, trial).isRolledBack).length;
+  const rolledBack = countRollbacks(metrics, { ...plan.analysis, ...ODDS_THRESHOLDS.strict });
+  const remedies: BacktestRemedy[] = hasTooManyFalsePositives(rolledBack, runCount)
+    ? []
+    : [{ kind: 'strict', rolledBack }];
+  for (const metric of metrics.filter(({ spec }) => spec.kind === 'counted' && spec.floor === null)) {
+    const failureRatio = computeFailureRatio(
+      sumRequestCounts(metric.streams[0]?.allPods.flatMap((slot) => slot ?? []) ?? []),
+    );
+    for (const floor of FLOOR_FACTORS.map((factor) => Number((factor * failureRatio).toPrecision(2)))) {
+      const changed = metrics.with(metrics.indexOf(metric), { ...metric, spec: { ...metric.spec, floor } });
+      const rolledBack = countRollbacks(changed, plan.analysis);
+      if (!hasTooManyFalsePositives(rolledBack, runCount))
+        return [...remedies, { kind: 'floor', metric: metric.spec.name, floor, rolledBack }];
+    }
+  }
+  return remedies;
 };
-
-/**
- * A simulated release is only valid if its pod existed for the whole time window, and both that pod and the others had
- * requests.
- */
-const hasTrafficThroughoutTrial = (
-  { streamsByMetric }: HistoryGrid,
-  { podIndex, startSlot, endSlot }: Trial,
-): boolean => {
-  const stream = streamsByMetric.find((streamGrids) => streamGrids.length > 0)?.[0];
-  const podGrid = stream?.countsByPod[podIndex];
-  if (stream === undefined || podGrid === undefined) return false;
-  const quarter = Math.max(1, Math.floor((endSlot - startSlot) / 4));
-  const hasDataBetween = (start: number, end: number): boolean =>
-    podGrid.incrementCounts.subarray(start, end).some((count) => count > 0);
-  const podRequests = sumTimeSlotRange(podGrid.requests, startSlot, endSlot);
-  return (
-    hasDataBetween(startSlot, startSlot + quarter) &&
-    hasDataBetween(endSlot - quarter, endSlot) &&
-    podRequests > 0 &&
-    sumTimeSlotRange(stream.allPods.requests, startSlot, endSlot) > podRequests
-  );
-};
-
-const sumTimeSlotRange = (values: Float64Array, from: number, to: number): number =>
-  values.subarray(from, to).reduce((sum, value) => sum + value, 0);

@@ -1,9 +1,18 @@
 // Compares the error events of both versions with the sequential test. See docs/metrics/logs.md.
+
 import type { LogCounts, LogsReading, LogsState, VersionLogCounts } from '../../../base/model/logs.ts';
 import type { MetricVerdict } from '../../../base/model/metric.ts';
 import { formatCount, formatDuration, formatNumber } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
+import { buildVerdict } from '../comparison/check.ts';
+import {
+  buildSimpleSettings,
+  computeEvidenceScore,
+  type EvidenceSettings,
+  NO_EVIDENCE,
+  updateEvidence,
+} from '../comparison/evidence.ts';
 import { formatEvidenceScore } from '../comparison/verdict-text.ts';
 
 export const LOG_READ_INTERVAL_MS: Ms = 10_000;
@@ -56,20 +65,15 @@ export interface LogsContext {
   readonly hasReachedMaxHold: boolean;
 }
 
-const buildTestSettings = ({ stepCount }: LogsContext): EvidenceSettings => ({
-  stepCount,
-  tolerance: TOLERANCE,
-  dispersion: 1,
-  ceiling: null,
-  floor: null,
-});
+const buildTestSettings = ({ stepCount }: LogsContext): EvidenceSettings =>
+  buildSimpleSettings(TOLERANCE, 1, stepCount);
 
 export const getStepLogCounts = (state: LogsState, step: number): CountsByVersion =>
   state.stepIndex === step ? state.step : NO_COUNTS_BY_VERSION;
 
 const sumPodLogCounts = ({ pods }: VersionLogCounts, ms: Ms): LogCounts => ({
-  errors: pods.reduce((sum, { errors }) => sum + errors, 0),
-  otherLines: pods.reduce((sum, { otherLines }) => sum + otherLines, 0),
+  errors: sumBy(pods, ({ errors }) => errors),
+  otherLines: sumBy(pods, ({ otherLines }) => otherLines),
   coveredPodMs: pods.length * ms,
 });
 
@@ -106,14 +110,11 @@ export const addLogsReading = (before: LogsState, reading: LogsReading, context:
     ...[...canary.pods, ...stable.pods].flatMap((pod) => [pod.errors / MAX_ERRORS_PER_POD_AND_READ, 1 / pod.coverage]),
   );
   const load = computeCanaryPodLoad(canary.readyPods, stable.readyPods, context);
+  const subject = { requests: counts.canary.coveredPodMs * load, failures: counts.canary.errors / divisor };
+  const reference = { requests: counts.stable.coveredPodMs, failures: counts.stable.errors / divisor };
   const evidence = updateEvidence(
     before.evidence,
-    {
-      step: context.step,
-      subject: { requests: counts.canary.coveredPodMs * load, failures: counts.canary.errors / divisor },
-      reference: { requests: counts.stable.coveredPodMs, failures: counts.stable.errors / divisor },
-      referenceUpperLimit: null,
-    },
+    { step: context.step, subject, reference },
     buildTestSettings(context),
   );
   const hasRisen =
@@ -147,11 +148,10 @@ export const computeLogsVerdict = (state: LogsState, context: LogsContext): Metr
   const threshold = ROLLBACK_THRESHOLD_FACTOR * context.rollbackOdds;
   const explanation = `${formatLogErrorRates(state.totalCounts)}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}`;
   if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
-  if (state.readFailure !== null) return { kind: 'pending', evidenceScore: null, explanation: state.readFailure.why };
+  if (state.readFailure !== null) return buildVerdict('pending', state.readFailure.why);
 
   const { canary, stable } = getStepLogCounts(state, context.step);
-  if (canary.coveredPodMs === 0)
-    return { kind: 'pending', evidenceScore: null, explanation: 'waiting for logs from ready pods of both versions' };
+  if (canary.coveredPodMs === 0) return buildVerdict('pending', 'waiting for logs from ready pods of both versions');
   const isRising = state.readAt - state.evidenceRoseAt < HOLD_AFTER_RISE_MS;
   if (evidenceScore >= MIN_SCORE_TO_HOLD && isRising && !context.hasReachedMaxHold)
     return { kind: 'held', evidenceScore, explanation };

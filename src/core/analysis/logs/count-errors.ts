@@ -1,5 +1,7 @@
 // Counts the error events that one container has logged since the last read.
+
 import type { PodLogCounts } from '../../../base/model/logs.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { findErrorEvents, parseLogLines } from './error-events.ts';
 
@@ -39,7 +41,7 @@ export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts
   const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
   if (isCut) readMs = Math.min(readMs, newestAt - (newLines[0]?.at ?? newestAt));
   const coverage = Math.max(1, readMs) / Math.max(1, period.durationMs);
-  const errorLines = events.reduce((sum, event) => sum + event.lineCount, 0);
+  const errorLines = sumBy(events, (event) => event.lineCount);
   return {
     errors: events.length / coverage,
     otherLines: Math.max(0, newLines.length - errorLines),

@@ -1,20 +1,15 @@
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { PodHealth } from '../../../base/model/pod-health.ts';
 import type { PodFailureCounts, PodsState, TrackedPod } from '../../../base/model/pods-state.ts';
 import { formatCount } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
+import { buildSimpleSettings, computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
 import { formatEvidenceScore } from '../comparison/verdict-text.ts';
 import { DEFAULT_TOLERANCE } from '../service/overdispersion-estimate.ts';
 import { describeOomKill, findCanaryOnlyOomKill } from './oom-kills.ts';
 
-const POD_TEST_SETTINGS: EvidenceSettings = {
-  stepCount: 1,
-  tolerance: DEFAULT_TOLERANCE,
-  dispersion: 1,
-  ceiling: null,
-  floor: null,
-};
+const POD_TEST_SETTINGS = buildSimpleSettings(DEFAULT_TOLERANCE);
 /**
  * Pod restarts are tested like failed requests, so each version is given its share of this made-up request count. Only
  * the shares matter, but the count must exceed any number of pod failures.
@@ -83,34 +78,28 @@ export const updatePodHealthEvidence = (
   share: number,
   at: Ms,
 ): PodsState => {
-  const [stable, canary] = [
-    trackPodFailures(state.stable, podsByVersion.stable),
-    trackPodFailures(state.canary, podsByVersion.canary),
-  ];
+  const stable = trackPodFailures(state.stable, podsByVersion.stable);
+  const canary = trackPodFailures(state.canary, podsByVersion.canary);
   const [canaryPodCount, stablePodCount] = [state.canary.pods.length, state.stable.pods.length];
   const canaryShare = Math.max(share, canaryPodCount / Math.max(1, canaryPodCount + stablePodCount));
-  const subject = {
-    requests: canaryShare * NOMINAL_REQUEST_COUNT,
-    failures: countPodFailures(canary) - countPodFailures(state.canary),
-  };
-  const reference = {
-    requests: (1 - canaryShare) * NOMINAL_REQUEST_COUNT,
-    failures: countPodFailures(stable) - countPodFailures(state.stable),
-  };
-  const hasNewFailures = subject.failures + reference.failures > 0;
-  const evidence = hasNewFailures
-    ? updateEvidence(state.evidence, { step: 0, subject, reference, referenceUpperLimit: null }, POD_TEST_SETTINGS)
-    : state.evidence;
+  const countNew = (part: number, before: PodFailureCounts, after: PodFailureCounts): RequestCounts => ({
+    requests: part * NOMINAL_REQUEST_COUNT,
+    failures: countPodFailures(after) - countPodFailures(before),
+  });
+  const [subject, reference] = [
+    countNew(canaryShare, state.canary, canary),
+    countNew(1 - canaryShare, state.stable, stable),
+  ];
+  let { evidence } = state;
+  if (subject.failures + reference.failures > 0)
+    evidence = updateEvidence(evidence, { step: 0, subject, reference }, POD_TEST_SETTINGS);
   return { ...state, at, needsRead: false, stable, canary, evidence };
 };
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
 
-const describeRestartsAndUnreadiness = ({
-  restarts,
-  readinessFailures,
-  lastTerminationReason,
-}: PodFailureCounts): string => {
+const describeRestartsAndUnreadiness = (counts: PodFailureCounts): string => {
+  const { restarts, readinessFailures, lastTerminationReason } = counts;
   const lastEnd = lastTerminationReason === '' ? '' : ` (last: ${lastTerminationReason})`;
   const clauses: string[] = [];
   if (restarts !== 0) clauses.push(`restarted ${formatTimesCount(restarts)}${lastEnd}`);
@@ -135,12 +124,9 @@ export const findPodFailure = (
   const oomKill = findCanaryOnlyOomKill(state);
   if (oomKill !== null) return describeOomKill(oomKill);
   if (countPodFailures(state.canary) < minFailures) return null;
-  const crashLoopingPod =
-    state.stable.restarts === 0
-      ? state.canary.pods.find(({ restartsSinceReady }) => restartsSinceReady >= CRASH_LOOP_RESTARTS)
-      : undefined;
-  if (crashLoopingPod !== undefined)
-    return `${describePodFailures(state)}. Pod ${crashLoopingPod.name} is in a crash loop`;
+  const crashing = state.canary.pods.find(({ restartsSinceReady }) => restartsSinceReady >= CRASH_LOOP_RESTARTS);
+  if (crashing && state.stable.restarts === 0)
+    return `${describePodFailures(state)}. Pod ${crashing.name} is in a crash loop`;
   const odds = computeEvidenceScore(state.evidence, POD_TEST_SETTINGS);
   return odds < rollbackOdds
     ? null

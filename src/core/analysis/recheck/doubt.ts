@@ -3,6 +3,7 @@
 import { LATENCY_SUM_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { RouteCounts, ScrapeReading } from '../../../base/model/readings.ts';
 import type { Doubt, Recheck, Symptom } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -57,6 +58,10 @@ export const canRecheck = ({ plan, traffic, promotion, control, analysis: { rech
   promotion.committedAt === null &&
   !control.isSampleOnly &&
   rechecks.length < MAX_RECHECKS;
+
+/** A provider that reports in time buckets is too late for a recheck, and a dry-run metric must not move traffic. */
+export const canRecheckMetric = (rollout: Rollout, { provider, dryRun }: MetricSpec): boolean =>
+  canRecheck(rollout) && provider === undefined && !dryRun;
 
 /**
  * Returns the length of the period that a recheck decides on. Three scrape intervals hold two whole ones for each
@@ -198,15 +203,21 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
   if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
   const lastRecheck = rollout.analysis.rechecks?.at(-1);
   if (lastRecheck !== undefined && !wasScrapedSinceRecheck(rollout, metric)) {
-    // A control has not changed the service, so the levels from before it still apply.
-    if (lastRecheck.control === undefined || lastRecheck.doubt.signal !== symptom.signal) return { kind: 'unmeasured' };
+    // A control has not changed the service, and a finding that has returned at full load must not wait for more
+    // scrapes. Both keep the levels from before.
+    const hasLevels = lastRecheck.control !== undefined || lastRecheck.outcome === 'recovered';
+    const isSameFinding =
+      lastRecheck.doubt.signal === symptom.signal && lastRecheck.rollbackReason.metric === metric.name;
+    if (!hasLevels || !isSameFinding) return { kind: 'unmeasured' };
     return lastRecheck.doubt.degradedLevel > 0 ? { kind: 'doubtful', doubt: lastRecheck.doubt } : { kind: 'certain' };
   }
   const doubt = measureSymptomLevels(rollout, metric, symptom);
   if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
   // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.
-  if (traffic.desired.canary === ALL_TRAFFIC && plan.target.selectors === undefined && !hasTotalRisen(doubt))
+  if (traffic.desired.canary === ALL_TRAFFIC && plan.target.selectors === undefined) {
+    if (hasTotalRisen(doubt)) return { kind: 'doubtful', doubt };
     return { kind: countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0 ? 'too-small' : 'unmeasured' };
+  }
   // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom. Those wait for a higher
   // weight.
   if (!isSticky && symptom.signal !== 'client-errors') return { kind: 'certain' };

@@ -2,10 +2,10 @@
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
-import type { Doubt, Recheck } from '../../../base/model/recheck.ts';
+import { type Doubt, isRecheckAtFullLoad, type Recheck } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { scoreHigherRate, scorePoissonExcess } from '../comparison/poisson.ts';
+import { scoreHigherRate } from '../comparison/poisson.ts';
 import { getPositiveHealthyLevel, getRecheckDurationMs } from './doubt.ts';
 import { MAX_DEGRADED_HOLD_MS } from './overload.ts';
 import {
@@ -17,7 +17,7 @@ import {
   sumServiceCounts,
 } from './symptom.ts';
 
-/** With this log-likelihood ratio, a symptom has clearly stopped, or stable clearly has it. */
+/** With this log-likelihood ratio, a symptom has clearly stopped. */
 const CLEAR_LOG_ODDS = Math.log(1000);
 /** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
 const MIN_LOG_ODDS_CONTINUED = Math.log(10);
@@ -36,30 +36,13 @@ const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, obs
   return score(countSymptom(counts, doubt), countAllRequests(counts));
 };
 
-/** True if stable itself has clearly had the symptom since a time. */
-const hasStableShownSymptom = ({ recentScrapes }: MetricState, doubt: Doubt, since: Ms): boolean => {
-  const counts = sumScrapeReadings(recentScrapes?.readings.stable.filter(({ to }) => to > since) ?? []);
-  const allowed = 2 * getPositiveHealthyLevel(doubt) * countAllRequests(counts);
-  return scorePoissonExcess(countSymptom(counts, doubt), allowed) / (doubt.countPerEvent ?? 1) >= CLEAR_LOG_ODDS;
-};
-
 /** Returns the longest time from a confirmed weight of 0 to the outcome. */
 export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
   Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan, undefined)) + plan.timings.noDataTimeoutMs;
 
-/** At full load, an overload of a shared dependency first shows on the canary alone, because stable has no traffic. */
-const mayBeOverload = ({ phase }: Rollout, { signal }: Doubt): boolean =>
-  signal === 'overload' || phase === 'promoting';
-
-/** True if stable had the symptom too, or if the symptom outlasted the normal length of the recheck. */
-const wasStableAffected = (rollout: Rollout, metric: MetricState, doubt: Doubt, since: Ms, now: Ms): boolean => {
-  if (doubt.signal === 'overload') return true;
-  if (!mayBeOverload(rollout, doubt)) return false;
-  const { plan } = rollout;
-  const wasRecheckExtended = now - since > getRecheckDurationMs(plan, doubt) + plan.timings.counterIntervalMs;
-  // Missing responses have no count of their own, so only the time shows that stable lacked them too.
-  return wasRecheckExtended || (doubt.signal !== 'unanswered' && hasStableShownSymptom(metric, doubt, since));
-};
+/** Without a healthy stable beside the canary, the symptom may be an incident that ends during the recheck by chance. */
+const mustSymptomReturn = (rollout: Rollout, { signal }: Doubt): boolean =>
+  signal === 'overload' || isRecheckAtFullLoad(rollout);
 
 /**
  * True if stable had client errors while the canary served, and has clearly fewer without it. Each version then rejects
@@ -97,8 +80,8 @@ export const findRecheckOutcome = (
   if (metric === undefined) return { outcome: 'stopped', baseline: null };
   const { counterIntervalMs } = plan.timings;
   const durationMs = getRecheckDurationMs(plan, doubt);
-  const isStableAffected = wasStableAffected(rollout, metric, doubt, since, now);
-  const symptomEnded = { outcome: isStableAffected ? 'recovered' : 'stopped', baseline: null } as const;
+  const mustReturn = mustSymptomReturn(rollout, doubt);
+  const symptomEnded = { outcome: mustReturn ? 'recovered' : 'stopped', baseline: null } as const;
   const scoreSince = (start: Ms): number => {
     const observedMs = computeObservedMs(metric, start, counterIntervalMs);
     return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
@@ -111,7 +94,7 @@ export const findRecheckOutcome = (
   if (lateScore <= -CLEAR_LOG_ODDS) return symptomEnded;
 
   // An overloaded dependency may need minutes to work off its backlog.
-  const needsRecovery = isStableAffected || (mayBeOverload(rollout, doubt) && score >= MIN_LOG_ODDS_CONTINUED);
+  const needsRecovery = doubt.signal === 'overload' || (mustReturn && score >= MIN_LOG_ODDS_CONTINUED);
   const endsAt = since + Math.max(durationMs, needsRecovery ? MAX_DEGRADED_HOLD_MS : 0);
   if (now < endsAt) return null;
   const lastScrapeAt = metric.recentScrapes?.readings.stable.at(-1)?.to ?? 0;

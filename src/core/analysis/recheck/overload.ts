@@ -4,17 +4,21 @@
 
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
-import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { formatDuration, formatNumber, formatRatio } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import type { Check } from '../comparison/check.ts';
+import { buildFailure, buildVerdict } from '../comparison/check.ts';
 import { addRequestCounts, computeFailureRatio, computeKlDivergence } from '../comparison/evidence.ts';
 import { getMsPerHistogramUnit } from '../comparison/slowdown.ts';
-import { type EvidenceSpec, getMetricCalibration } from '../comparison/verdict.ts';
+import { getMetricCalibration } from '../comparison/verdict.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
+import { getNewestScrapeTime } from '../counting/failed-scrapes.ts';
 import { canRecheck, getLastRecheckEnd, isSymptomExplained } from './doubt.ts';
 import { compareWithRecurringIncidents } from './recurring-incidents.ts';
 import { toStreamCountName } from './symptom.ts';
@@ -72,33 +76,31 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
   const isApplicable =
     metric.versionUnderTest === 'canary' && !isWithdrawingCanary(rollout) && !isCountingMatchStep(rollout);
   if (!isApplicable || recentScrapes === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
-  const at = Math.max(recentScrapes.readings.canary.at(-1)?.to ?? 0, recentScrapes.readings.stable.at(-1)?.to ?? 0);
+  const at = getNewestScrapeTime(metric);
   if (at === 0) return metric;
   const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterIntervalMs);
   const { dispersion } = getMetricCalibration(rollout.plan.analysis, spec.name);
+  const listRecent = (version: VersionRole) =>
+    recentScrapes.readings[version].filter(
+      ({ pod, from, to }) => to > at - windowMs && from >= getLastRecheckEnd(rollout) && pod !== metric.sickPod?.name,
+    );
   const degradedStreams = metric.streams.flatMap(({ latencyBound }, index) => {
     const baseline = findBaselineFailureRatio(rollout, spec, index);
     const threshold = baseline === null ? null : computeDegradationThreshold(spec, latencyBound, baseline);
     if (baseline === null || threshold === null || isSymptomExplained(rollout, metric, toOverloadSymptom(index)))
       return [];
-    const sumRecentCounts = (version: VersionRole): RequestCounts =>
-      sumScrapedCounts(
-        recentScrapes.readings[version].filter(
-          ({ pod, from, to }) =>
-            to > at - windowMs && from >= getLastRecheckEnd(rollout) && pod !== metric.sickPod?.name,
-        ),
-        index,
-      );
-    const [canary, stable] = [sumRecentCounts('canary'), sumRecentCounts('stable')];
+    const [canary, stable] = [
+      sumScrapedCounts(listRecent('canary'), index),
+      sumScrapedCounts(listRecent('stable'), index),
+    ];
     const combined = addRequestCounts(canary, stable);
     const ratio = computeFailureRatio(combined);
     if (ratio <= threshold) return [];
     // If only one version is degraded, the normal comparison handles it. A canary that fixes a failing stable must not
     // be held.
     const halfwayToThreshold = (baseline + threshold) / 2;
-    const areBothDegraded = [canary, stable].every(
-      (counts) => computeFailureRatio(counts) >= Math.max(halfwayToThreshold, ratio / 4),
-    );
+    const areBothDegraded =
+      Math.min(...[canary, stable].map(computeFailureRatio)) >= Math.max(halfwayToThreshold, ratio / 4);
     // At a high weight stable has few requests. One stray failure there must not turn a bad canary into an incident.
     const isSignificant =
       combined.failures >= MIN_DEGRADED_FAILURES &&
@@ -113,11 +115,7 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
 };
 
 /** Returns the verdict on a service whose versions are both degraded, or null if they are not. */
-export const checkSharedDegradation = (
-  rollout: Rollout,
-  spec: EvidenceSpec,
-  metric: MetricState,
-): MetricVerdict | null => {
+export const checkSharedDegradation: Check = (rollout, spec, metric) => {
   const { degraded, streams } = metric;
   if (degraded === undefined) return null;
   const { index, ratio, since, at } = degraded;
@@ -132,17 +130,12 @@ export const checkSharedDegradation = (
     const explanation = `${state}. Stable's history has several such incidents. The weight is held until this one ends`;
     return { kind: 'held', evidenceScore: null, explanation };
   }
-  const failure = { kind: 'failed', evidenceScore: null, cause: 'overload' } as const;
-  if (canRecheck(rollout) && !spec.dryRun)
-    return {
-      ...failure,
-      explanation: state,
-      recheckCause: { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel },
-    };
-  if (at - since < MAX_DEGRADED_HOLD_MS) {
-    const explanation = `${state}. The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`;
-    return { kind: 'held', evidenceScore: null, explanation };
+  if (canRecheck(rollout) && !spec.dryRun) {
+    const recheckCause = { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel };
+    return { ...buildFailure('overload', state), recheckCause };
   }
+  const wait = `The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`;
+  if (at - since < MAX_DEGRADED_HOLD_MS) return buildVerdict('held', `${state}. ${wait}`);
   const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
-  return { ...failure, explanation: `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}` };
+  return buildFailure('overload', `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}`);
 };

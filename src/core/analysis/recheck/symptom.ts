@@ -13,12 +13,17 @@ import {
 } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { computeFailureRatio } from '../comparison/evidence.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from '../counting/alignment.ts';
+import { groupByPod } from '../service/history.ts';
 
 /** The count name of a symptom that covers every 3xx and 4xx status. */
 export const CLIENT_ERRORS_KEY = 'client-errors';
+
+/** The symptom of requests that hang is the service's rate of responses. */
+export const UNANSWERED: Symptom = { signal: 'unanswered', countKind: REQUESTS_KEY, route: null };
 
 /** Returns the count name of the failed or slow requests in a metric's sequential test with this index. */
 export const toStreamCountName = (index: number): string => `stream-${index}`;
@@ -60,11 +65,10 @@ const listScrapesByTarget = (
   isSelected: (scrape: ScrapeReading) => boolean,
 ): readonly (readonly ScrapeReading[])[] =>
   Object.values(recentScrapes?.readings ?? {}).flatMap((readings) =>
-    [...Map.groupBy(readings, ({ pod }) => pod).values()].map((scrapes) => scrapes.filter(isSelected)),
+    groupByPod(readings).map((scrapes) => scrapes.filter(isSelected)),
   );
 
-const sumScrapedMs = (scrapes: readonly ScrapeReading[]): Ms =>
-  scrapes.reduce((sum, { from, to }) => sum + to - from, 0);
+const sumScrapedMs = (scrapes: readonly ScrapeReading[]): Ms => sumBy(scrapes, ({ from, to }) => to - from);
 
 /**
  * Sums the selected scrapes of both versions, except a sick pod's. Each target is scaled to the targets' mean time,
@@ -94,7 +98,7 @@ export const computeServiceRequestRate = (metric: MetricState, since: Ms): numbe
   let rate = 0;
   for (const scrapes of listScrapesByTarget(metric, ({ from }) => from >= since)) {
     const ms = sumScrapedMs(scrapes);
-    if (ms > 0) rate += scrapes.reduce((sum, { requests }) => sum + requests, 0) / ms;
+    if (ms > 0) rate += sumBy(scrapes, ({ requests }) => requests) / ms;
   }
   return rate;
 };

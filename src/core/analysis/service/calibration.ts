@@ -11,18 +11,23 @@ import {
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { computeFailureRatio } from '../comparison/evidence.ts';
+import { computeFailureRatio, sumRequestCounts, ZERO_COUNTS } from '../comparison/evidence.ts';
 import { filterSeriesByPod } from '../counting/pod-filter.ts';
-import { listPodIntervals, listPodLatencyIntervals, type PodInterval } from './history.ts';
+import {
+  findHistoryEnd,
+  listPodIntervals,
+  listPodLatencyIntervals,
+  measureTimeSpan,
+  type PodInterval,
+} from './history.ts';
 import { measureRecurringIncidentMs } from './incidents.ts';
 import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 import {
   DEFAULT_TOLERANCE,
   estimateDispersionAndTolerance,
   estimateDispersionOverTime,
-  sumRequestCounts,
 } from './overdispersion-estimate.ts';
-import { measureRecentRequestRate } from './request-rate.ts';
+import { measureLatestRequestsPerSecond, measureRecentRequestRate } from './request-rate.ts';
 import { findSickPod } from './sick-pods.ts';
 
 /**
@@ -90,14 +95,10 @@ export const calibrateMetric = (
 
 const findRecentlySickPod = (metric: CountedSpec | LatencySpec, history: Sample): SickPod | null => {
   const intervals = metric.kind === 'counted' ? listPodIntervals(history, null) : listPodLatencyIntervals(history);
-  const [, end] = getTimeSpan(intervals);
-  const findInLast = (ms: Ms): SickPod | null =>
-    findSickPod(
-      metric,
-      intervals.filter(({ to }) => to > end - ms),
-    );
+  const end = findHistoryEnd(intervals);
+  const listLast = (ms: Ms) => intervals.filter(({ to }) => to > end - ms);
   // A longer period finds a pod with few requests, and a shorter one a pod that has only just fallen sick.
-  return findInLast(2 * RECENT_HISTORY_MS) ?? findInLast(RECENT_HISTORY_MS / 2);
+  return findSickPod(metric, listLast(4 * 60_000)) ?? findSickPod(metric, listLast(60_000));
 };
 
 /**
@@ -112,27 +113,12 @@ const estimateDispersionForStickySessions = (
   shouldLearn: boolean,
 ): number => Math.max(shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1, dispersion, ...streams.map(estimateDispersionOverTime));
 
-const summariseHistory = (
-  ticks: readonly PodInterval[],
-  healthyTicks: readonly PodInterval[],
-): Calibration['history'] => {
-  const { requests } = sumRequestCounts(ticks);
-  const [from, to] = getTimeSpan(ticks);
-  if (requests === 0 || to <= from) return null;
-  return {
-    durationMs: to - from,
-    requestsPerSecond: (requests * 1_000) / (to - from),
-    failureRatio: computeFailureRatio(sumRequestCounts(healthyTicks)),
-  };
-};
-
-const getTimeSpan = (ticks: readonly PodInterval[]): readonly [Ms, Ms] => {
-  let [from, to] = [Number.POSITIVE_INFINITY, 0];
-  for (const tick of ticks) {
-    from = Math.min(from, tick.from);
-    to = Math.max(to, tick.to);
-  }
-  return [from, to];
+const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInterval[]): Calibration['history'] => {
+  const [{ requests }, durationMs] = [sumRequestCounts(all), measureTimeSpan(all)];
+  if (requests === 0 || durationMs === 0) return null;
+  const failureRatio = computeFailureRatio(sumRequestCounts(healthy));
+  const latestRequestsPerSecond = measureLatestRequestsPerSecond(all);
+  return { durationMs, requestsPerSecond: (requests * 1_000) / durationMs, latestRequestsPerSecond, failureRatio };
 };
 
 // --- Latency bounds ---------------------------------------------------------------
@@ -144,73 +130,22 @@ const selectLatencyBounds = (
   current: Sample | null,
 ): readonly number[] => {
   const userBounds = bound === null ? [] : [bound];
-  const historyCounts = countSlowRequestsByBound(history, countSlowRequestsInHistory);
-  const historyBounds = [
-    ...findBoundAfterLatencyIncident(history, historyCounts),
-    ...selectInformativeLatencyBounds(historyCounts.filter((boundCounts) => boundCounts.latencyBound !== bound)),
-  ];
+  const historyCounts = countSlowRequestsByBound(history, (sample, at) =>
+    sumRequestCounts(listPodIntervals(sample, at)),
+  );
+  const historyBounds = selectInformativeLatencyBounds(
+    historyCounts.filter(({ latencyBound }) => latencyBound !== bound),
+  );
   const currentCounts = countSlowRequestsByBound(current, countSlowRequestsSincePodStart);
   // Normally only the user's bound is analysed. If stable routinely exceeds it, a canary could get much slower without
   // exceeding it more often, so other bounds are added.
   const availableCounts = historyCounts.some(({ requests }) => requests > 0) ? historyCounts : currentCounts;
-  if (
-    bound !== null &&
-    !availableCounts.some(
-      (boundCounts) =>
-        boundCounts.latencyBound === bound && computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare,
-    )
-  )
-    return userBounds;
+  const atUserBound = availableCounts.find(({ latencyBound }) => latencyBound === bound) ?? ZERO_COUNTS;
+  if (bound !== null && computeFailureRatio(atUserBound) <= INFORMATIVE_BOUNDS.maxShare) return userBounds;
   if (historyBounds.length > 0) return [...new Set([...userBounds, ...historyBounds])];
   const counts = bound === null ? currentCounts : availableCounts;
   const informative = selectInformativeLatencyBounds(counts);
   return [...new Set([...userBounds, ...(informative.length > 0 ? informative : selectFallbackLatencyBound(counts))])];
-};
-
-/**
- * The newest part of stable's history, which shows whether a latency incident has ended. It covers two scrapes of a
- * metrics provider that scrapes once a minute.
- */
-const RECENT_HISTORY_MS: Ms = 2 * 60_000;
-/**
- * The number of recent requests that is needed to conclude that stable is fast again. If half of all requests are still
- * slow, a sample of this size looks fast less than once in 100,000 times.
- */
-const MIN_RECENT_REQUESTS = 30;
-
-/**
- * Sums the newest scrapes until they have enough requests to be meaningful. Returns zero counts if the whole history
- * has too few.
- */
-const sumNewestScrapes = (ticks: readonly PodInterval[]): RequestCounts => {
-  let [requests, failures] = [0, 0];
-  for (const tick of ticks.toSorted((a, b) => b.to - a.to)) {
-    [requests, failures] = [requests + tick.requests, failures + tick.failures];
-    if (requests >= MIN_RECENT_REQUESTS) return { requests, failures };
-  }
-  return sumRequestCounts([]);
-};
-
-/**
- * Finds the lowest latency bound that stable exceeded too often over its history, but rarely in the newest scrapes.
- * This happens after an incident has ended.
- */
-const findBoundAfterLatencyIncident = (
-  history: Sample | null,
-  historyCounts: readonly BoundCounts[],
-): readonly number[] => {
-  const hasRecovered = ({ latencyBound }: BoundCounts): boolean => {
-    const ticks = history === null ? [] : listPodIntervals(history, latencyBound);
-    const [, end] = getTimeSpan(ticks);
-    const recentCounts = sumRequestCounts(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
-    return [recentCounts, sumNewestScrapes(ticks)].some(
-      (counts) => counts.requests > 0 && computeSlowRequestShare(counts) <= INFORMATIVE_BOUNDS.maxShare / 2,
-    );
-  };
-  const recoveredBound = historyCounts
-    .filter((boundCounts) => computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare)
-    .find(hasRecovered);
-  return recoveredBound === undefined ? [] : [recoveredBound.latencyBound];
 };
 
 type HistogramSample = Extract<Sample, { kind: 'buckets' }>;
@@ -230,9 +165,6 @@ const countSlowRequestsByBound = (
   return bounds.map((latencyBound) => ({ latencyBound, ...count(sample, latencyBound) }));
 };
 
-const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): RequestCounts =>
-  sumRequestCounts(listPodIntervals(sample, bound));
-
 /**
  * Counts the requests slower than `bound` since stable's pods started. A metrics source without history can provide
  * only these cumulative counters.
@@ -244,16 +176,13 @@ const countSlowRequestsSincePodStart = ({ buckets }: HistogramSample, bound: num
   return { requests, failures: requests - countRequestsUpTo(bound) };
 };
 
-const computeSlowRequestShare = ({ requests, failures }: RequestCounts): number =>
-  requests === 0 ? 0 : failures / requests;
-
 /**
  * Selects a fallback latency bound, for when every histogram bound is exceeded too rarely or too often to be useful. If
  * stable is faster than every bound, the lowest is used. If it is slower than all of them, the highest is used.
  */
 const selectFallbackLatencyBound = (counts: readonly BoundCounts[]): readonly number[] => {
   const nearest =
-    counts.find((boundCounts) => computeSlowRequestShare(boundCounts) <= INFORMATIVE_BOUNDS.maxShare) ?? counts.at(-1);
+    counts.find((boundCounts) => computeFailureRatio(boundCounts) <= INFORMATIVE_BOUNDS.maxShare) ?? counts.at(-1);
   return nearest === undefined ? [] : [nearest.latencyBound];
 };
 
@@ -268,11 +197,11 @@ const findLongRunningShare = (counts: readonly BoundCounts[]): number => {
   const gapStart = counts.find((lower) => {
     const upper = counts.find(({ latencyBound }) => latencyBound >= LONG_RUNNING_GAP.factor * lower.latencyBound);
     return (
-      computeSlowRequestShare(lower) <= 1 - INFORMATIVE_BOUNDS.maxShare &&
+      computeFailureRatio(lower) <= 1 - INFORMATIVE_BOUNDS.maxShare &&
       (upper?.failures ?? 0) >= LONG_RUNNING_GAP.minShareAbove * lower.failures
     );
   });
-  return gapStart === undefined ? 0 : computeSlowRequestShare(gapStart);
+  return gapStart === undefined ? 0 : computeFailureRatio(gapStart);
 };
 
 /**
@@ -284,13 +213,9 @@ const selectInformativeLatencyBounds = (counts: readonly BoundCounts[]): readonl
   const maxShare = INFORMATIVE_BOUNDS.maxShare + findLongRunningShare(counts);
   const informative: BoundCounts[] = [];
   for (const boundCounts of counts) {
-    const share = computeSlowRequestShare(boundCounts);
-    if (
-      share >= INFORMATIVE_BOUNDS.minShare &&
-      share <= maxShare &&
-      informative.at(-1)?.failures !== boundCounts.failures
-    )
-      informative.push(boundCounts);
+    const share = computeFailureRatio(boundCounts);
+    const isUseful = share >= INFORMATIVE_BOUNDS.minShare && share <= maxShare;
+    if (isUseful && informative.at(-1)?.failures !== boundCounts.failures) informative.push(boundCounts);
   }
   const count = Math.min(INFORMATIVE_BOUNDS.count, informative.length);
   return Array.from({ length: count }, (_, index) =>

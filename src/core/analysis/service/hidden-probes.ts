@@ -5,6 +5,7 @@
 import { isHealthRoute, isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { CountedProbe, Signals } from '../../../base/model/signals.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { PodInterval } from './history.ts';
 import {
   doRequestsAlwaysCoverProbes,
@@ -47,7 +48,7 @@ const selectProbesThatExplainRequests = (
   let mostExplained = windows.length / 2;
   for (const combination of listCombinations(candidates)) {
     const probes = [...withoutStartupProbes(knownProbes), ...combination];
-    const probesPerMs = probes.reduce((sum, { intervalMs }) => sum + 1 / intervalMs, 0);
+    const probesPerMs = sumBy(probes, ({ intervalMs }) => 1 / intervalMs);
     for (const perScrape of perScrapeOptions) {
       const explained = windows.filter(
         ({ durationMs, scrapeCount, requests }) =>

@@ -1,5 +1,7 @@
 import type { Sample, Series } from '../../../base/model/sample.ts';
+import { maxBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { listRequestSeries } from '../counting/new-series.ts';
 
 /** One pod's requests and failures between two scrapes of stable's history. */
 export interface PodInterval {
@@ -10,6 +12,8 @@ export interface PodInterval {
   readonly requests: number;
   readonly failures: number;
 }
+
+type TimeRange = Pick<PodInterval, 'from' | 'to'>;
 
 /** A counter series, with the total (requests or failures) that it is added to or subtracted from. */
 interface SignedSeries {
@@ -34,19 +38,24 @@ export const listPodIntervals = (sample: Sample, bound: number | null): readonly
   );
 
 /** Returns the time from the first scrape to the last, or 0 without any. */
-export const measureTimeSpan = (intervals: readonly PodInterval[]): Ms => {
-  const to = intervals.reduce((latest, interval) => Math.max(latest, interval.to), 0);
-  return to - intervals.reduce((earliest, interval) => Math.min(earliest, interval.from), to);
+export const measureTimeSpan = (intervals: readonly TimeRange[]): Ms => {
+  const end = findHistoryEnd(intervals);
+  return maxBy(intervals, ({ from }) => end - from);
 };
+
+export const findHistoryEnd = (intervals: readonly TimeRange[]): Ms => maxBy(intervals, ({ to }) => to);
 
 /** Splits a histogram's history in the same way, with the summed latency of the requests in place of the failures. */
 export const listPodLatencyIntervals = (sample: Sample): readonly PodInterval[] => {
   const sums = sample.kind === 'buckets' ? (sample.sums ?? []) : [];
-  return sumSeriesPerPod([
-    ...listRequestAndFailureSeries(sample, null),
-    ...sums.map((series): SignedSeries => ({ contributesTo: 'failures', sign: 1, series })),
-  ]);
+  return sumSeriesPerPod([...listRequestAndFailureSeries(sample, null), ...signSeries(sums, 'failures')]);
 };
+
+const signSeries = (
+  list: readonly Series[],
+  contributesTo: SignedSeries['contributesTo'],
+  sign: 1 | -1 = 1,
+): SignedSeries[] => list.map((series) => ({ contributesTo, sign, series }));
 
 const sumSeriesPerPod = (allSeries: readonly SignedSeries[]): readonly PodInterval[] =>
   [...Map.groupBy(allSeries, ({ series }) => series.pod ?? '')].flatMap(([pod, podSeries]) =>
@@ -54,24 +63,17 @@ const sumSeriesPerPod = (allSeries: readonly SignedSeries[]): readonly PodInterv
   );
 
 const listRequestAndFailureSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
-  if (sample.kind === 'counters')
-    return [
-      ...sample.requests.map((series): SignedSeries => ({ contributesTo: 'requests', sign: 1, series })),
-      ...sample.failures.map((series): SignedSeries => ({ contributesTo: 'failures', sign: 1, series })),
-    ];
-  if (sample.kind !== 'buckets') return [];
-  const boundBuckets = sample.buckets.filter((series) => series.bound === bound);
-  const idsWithBound = new Set(boundBuckets.map(({ id }) => id));
-  const infinityBuckets = sample.buckets.filter(
-    (series) => series.bound === Number.POSITIVE_INFINITY && (bound === null || idsWithBound.has(series.id)),
-  );
-  const requests = infinityBuckets.map((series): SignedSeries => ({ contributesTo: 'requests', sign: 1, series }));
-  if (bound === null) return requests;
+  const all = listRequestSeries(sample);
+  if (sample.kind === 'counters') return [...signSeries(all, 'requests'), ...signSeries(sample.failures, 'failures')];
+  if (sample.kind !== 'buckets' || bound === null) return signSeries(all, 'requests');
+  const fast = sample.buckets.filter((series) => series.bound === bound);
+  const idsWithBound = new Set(fast.map(({ id }) => id));
+  const requests = all.filter(({ id }) => idsWithBound.has(id));
   // The slow requests are all requests minus those in the bound's bucket.
   return [
-    ...requests,
-    ...infinityBuckets.map((series): SignedSeries => ({ contributesTo: 'failures', sign: 1, series })),
-    ...boundBuckets.map((series): SignedSeries => ({ contributesTo: 'failures', sign: -1, series })),
+    ...signSeries(requests, 'requests'),
+    ...signSeries(requests, 'failures'),
+    ...signSeries(fast, 'failures', -1),
   ];
 };
 
@@ -114,3 +116,14 @@ const findNearestScrapeIndex = (scrapes: Series['points'], at: Ms, from: number)
   while (index + 1 < scrapes.length && getDistance(index + 1) <= getDistance(index)) index += 1;
   return index;
 };
+
+export const groupByPod = <Item extends { readonly pod: string | null }>(items: readonly Item[]): Item[][] => [
+  ...Map.groupBy(items, ({ pod }) => pod).values(),
+];
+
+export const computeOverlapMs = (a: TimeRange, b: TimeRange): Ms =>
+  Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
+
+/** Returns the part of a scrape's requests that falls into a time range, if they were spread evenly. */
+export const countRequestsInRange = (scrape: TimeRange & { readonly requests: number }, range: TimeRange): number =>
+  (scrape.requests * computeOverlapMs(scrape, range)) / Math.max(1, scrape.to - scrape.from);

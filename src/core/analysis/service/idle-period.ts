@@ -1,6 +1,8 @@
 // Recognises a history without users. The result is a guess, so only warnings and forecasts may use it.
+
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { listPodIntervals, measureTimeSpan, type PodInterval } from './history.ts';
 
@@ -32,7 +34,7 @@ const looksLikeTrialScrapes = (intervals: readonly PodInterval[]): boolean => {
 export const findIdlePeriod = (history: Sample | null, signals: Signals | undefined): IdlePeriod | null => {
   const intervals = history === null ? [] : listPodIntervals(history, null);
   if (intervals.length === 0) return null;
-  const requests = intervals.reduce((sum, interval) => sum + interval.requests, 0);
+  const requests = sumBy(intervals, (interval) => interval.requests);
   if (requests > 0 && !(signals?.scrapeCounting === 'counted' && looksLikeTrialScrapes(intervals))) return null;
   return { durationMs: measureTimeSpan(intervals), trialScrapes: requests };
 };

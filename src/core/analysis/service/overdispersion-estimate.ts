@@ -1,6 +1,10 @@
 import type { DispersionSums, RequestCounts } from '../../../base/model/evidence.ts';
+import type { Calibration } from '../../../base/model/plan.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { sumRequestCounts } from '../comparison/evidence.ts';
 import type { PodInterval } from './history.ts';
+import { groupByPod } from './history.ts';
 import { computeMedianScrapeInterval, withoutIncidents } from './incidents.ts';
 
 /** The canary may fail this many times as often as stable, unless stable's pods differ from each other. */
@@ -27,11 +31,6 @@ const NEIGHBOUR_BLOCK_COUNT = 6;
  * releases.
  */
 const MIN_NEIGHBOUR_STANDARD_ERRORS = 2.5;
-
-export interface OverdispersionEstimate {
-  readonly dispersion: number;
-  readonly tolerance: number;
-}
 
 /** One pod's requests and failures in one time window of stable's history. */
 interface PodBlockCounts extends RequestCounts {
@@ -61,36 +60,24 @@ type CellGroup = readonly PodBlockCounts[];
 export const estimateDispersionAndTolerance = (
   history: readonly PodInterval[],
   canaryPods: number,
-): OverdispersionEstimate => {
+): Pick<Calibration, 'dispersion' | 'tolerance'> => {
   const intervals = withoutIncidents(history);
   const blocks = groupCountsForEachWindowLength(intervals);
   const [shortestBlocks = []] = blocks;
-  const phiOverTime = selectSignificantDispersion(
-    [groupNeighbouringTimeWindows(shortestBlocks)],
-    MIN_NEIGHBOUR_STANDARD_ERRORS,
-  );
+  const neighbours = groupNeighbouringTimeWindows(shortestBlocks);
+  const phiOverTime = selectSignificantDispersion([neighbours], MIN_NEIGHBOUR_STANDARD_ERRORS);
   if (!canCompareFailuresByPod(shortestBlocks)) return { dispersion: phiOverTime, tolerance: DEFAULT_TOLERANCE };
   const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
   if (podEffects === null)
     return { dispersion: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: DEFAULT_TOLERANCE };
   // Lasting differences between stable's pods widen the canary's tolerance. They are factored out here, so that they do
   // not also inflate the dispersion factor (phi).
-  const adjustForPodEffect = (cell: PodBlockCounts): PodBlockCounts => ({
-    ...cell,
-    requests: cell.requests * (podEffects.relativeFailureRatios.get(cell.pod) ?? 1),
-  });
-  const widenedTolerance =
-    1 +
-    2 *
-      podEffects.standardDeviation *
-      Math.sqrt(1 / Math.max(1, canaryPods) + 1 / podEffects.relativeFailureRatios.size);
-  return {
-    dispersion: Math.max(
-      phiOverTime,
-      selectSignificantDispersion(blocks.map((groups) => groups.map((group) => group.map(adjustForPodEffect)))),
-    ),
-    tolerance: Math.min(MAX_TOLERANCE, Math.max(DEFAULT_TOLERANCE, widenedTolerance)),
-  };
+  const { relativeFailureRatios: ratios, standardDeviation } = podEffects;
+  const adjust = (cell: PodBlockCounts) => ({ ...cell, requests: cell.requests * (ratios.get(cell.pod) ?? 1) });
+  const phiByPod = selectSignificantDispersion(blocks.map((groups) => groups.map((group) => group.map(adjust))));
+  const widened = 1 + 2 * standardDeviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / ratios.size);
+  const tolerance = Math.min(MAX_TOLERANCE, Math.max(DEFAULT_TOLERANCE, widened));
+  return { dispersion: Math.max(phiOverTime, phiByPod), tolerance };
 };
 
 /**
@@ -99,15 +86,6 @@ export const estimateDispersionAndTolerance = (
  */
 export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number =>
   selectSignificantDispersion(groupCountsForEachWindowLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
-
-export const sumRequestCounts = (cells: readonly RequestCounts[]): RequestCounts => {
-  let [requests, failures] = [0, 0];
-  for (const cell of cells) {
-    requests += cell.requests;
-    failures += cell.failures;
-  }
-  return { requests, failures };
-};
 
 const mergePodCounts = (group: CellGroup): PodBlockCounts => ({ pod: '', ...sumRequestCounts(group) });
 
@@ -125,20 +103,11 @@ const groupCountsForEachWindowLength = (intervals: readonly PodInterval[]): read
  * midpoint, and is skipped if it is longer than two windows.
  */
 const groupPodCountsByTimeWindow = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
-  const blocks = new Map<number, Map<string, { requests: number; failures: number }>>();
-  for (const { pod, from, to, requests, failures } of intervals) {
-    if (requests === 0 || to - from > 2 * ms) continue;
-    const index = Math.floor((from + to) / 2 / ms);
-    const block = blocks.get(index) ?? new Map<string, { requests: number; failures: number }>();
-    blocks.set(index, block);
-    const cell = block.get(pod);
-    if (cell === undefined) block.set(pod, { requests, failures });
-    else {
-      cell.requests += requests;
-      cell.failures += failures;
-    }
-  }
-  return [...blocks].sort(([a], [b]) => a - b).map(([, block]) => [...block].map(([pod, cell]) => ({ pod, ...cell })));
+  const usable = intervals.filter(({ from, to, requests }) => requests > 0 && to - from <= 2 * ms);
+  const blocks = [...Map.groupBy(usable, ({ from, to }) => Math.floor((from + to) / 2 / ms))].sort(([a], [b]) => a - b);
+  return blocks.map(([, block]) =>
+    groupByPod(block).map((own) => ({ pod: own[0]?.pod ?? '', ...sumRequestCounts(own) })),
+  );
 };
 
 /**
@@ -174,9 +143,8 @@ const selectSignificantDispersion = (
 ): number =>
   candidates.reduce((dispersion, groups) => {
     const { value, standardError } = estimateDispersionFromFailureSplit(groups);
-    return value > dispersion * (1 + Math.max(MIN_RELATIVE_INCREASE, standardErrors * standardError))
-      ? value
-      : dispersion;
+    const margin = Math.max(MIN_RELATIVE_INCREASE, standardErrors * standardError);
+    return value > dispersion * (1 + margin) ? value : dispersion;
   }, 1);
 
 /**
@@ -190,12 +158,7 @@ const selectSignificantDispersion = (
 const estimateDispersionFromFailureSplit = (groups: readonly CellGroup[]): DispersionEstimate =>
   toDispersionEstimate(groups.reduce(addFailureSplit, EMPTY_DISPERSION_SUMS));
 
-export const EMPTY_DISPERSION_SUMS: DispersionSums = {
-  failures: 0,
-  squaredDeviation: 0,
-  expectedDeviation: 0,
-  variance: 0,
-};
+export const EMPTY_DISPERSION_SUMS = { failures: 0, squaredDeviation: 0, expectedDeviation: 0, variance: 0 };
 
 export const addFailureSplit = (split: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
   const { requests, failures } = sumRequestCounts(group);
@@ -221,13 +184,11 @@ export const toDispersionEstimate = ({
   squaredDeviation,
   expectedDeviation,
   variance,
-}: DispersionSums): DispersionEstimate =>
-  expectedDeviation <= 0
-    ? { value: 1, standardError: 0 }
-    : {
-        value: squaredDeviation / expectedDeviation,
-        standardError: Math.sqrt(Math.max(0, variance)) / expectedDeviation,
-      };
+}: DispersionSums): DispersionEstimate => {
+  if (expectedDeviation <= 0) return { value: 1, standardError: 0 };
+  const standardError = Math.sqrt(Math.max(0, variance)) / expectedDeviation;
+  return { value: squaredDeviation / expectedDeviation, standardError };
+};
 
 interface PodEffects {
   /** Each pod's failure ratio as a multiple of the ratio of all pods together. */
@@ -255,7 +216,7 @@ const estimateLastingPodDifferences = (groups: readonly CellGroup[], dispersion:
   const { value, standardError } = estimateDispersionFromFailureSplit([cells]);
   if (value <= dispersion * (1 + MIN_STANDARD_ERRORS * standardError)) return null;
   const totalFailures = sumRequestCounts(cells).failures;
-  const squares = cells.reduce((sum, { requests }) => sum + requests ** 2, 0);
+  const squares = sumBy(cells, ({ requests }) => requests ** 2);
   const excessDeviation = (value - dispersion) * (totalFailures - squares / totalFailures);
   return {
     relativeFailureRatios: new Map(

@@ -1,6 +1,8 @@
 // Estimates how bursty failures are while the rollout's steps run.
+
 import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } from '../../../base/model/evidence.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { addRequestCounts } from '../comparison/evidence.ts';
 import { addFailureSplit, EMPTY_DISPERSION_SUMS, toDispersionEstimate } from './overdispersion-estimate.ts';
@@ -56,12 +58,12 @@ export const createDispersionState = ({ dispersion }: Calibration): Overdispersi
 });
 
 export const recordFailureBurstsOfTestedVersion = (
-  overdispersion: Overdispersion,
+  before: Overdispersion,
   counts: readonly PodScrapeCounts[],
 ): Overdispersion => {
   const failingScrapes = counts.filter(({ failures }) => failures > 0);
-  const testedFailures = failingScrapes.reduce((sum, { failures }) => sum + failures, overdispersion.testedFailures);
-  return { ...overdispersion, testedFailures, testedBursts: overdispersion.testedBursts + failingScrapes.length };
+  const testedFailures = before.testedFailures + sumBy(failingScrapes, ({ failures }) => failures);
+  return { ...before, testedFailures, testedBursts: before.testedBursts + failingScrapes.length };
 };
 
 /**
@@ -72,17 +74,13 @@ export const addReferenceCountsToDispersionEstimate = (
   overdispersion: Overdispersion,
   counts: readonly PodScrapeCounts[],
   scrapeMs: Ms,
-): Overdispersion => ({
-  ...overdispersion,
-  groupings: DISPERSION_VIEWS.map((definition, index) =>
-    addCountsToDispersionWindows(
-      overdispersion.groupings[index] ?? EMPTY_VIEW,
-      definition,
-      counts,
-      Math.max(BLOCK_MS, scrapeMs),
-    ),
-  ),
-});
+): Overdispersion => {
+  const blockMs = Math.max(BLOCK_MS, scrapeMs);
+  const groupings = DISPERSION_VIEWS.map((definition, index) =>
+    addCountsToDispersionWindows(overdispersion.groupings[index] ?? EMPTY_VIEW, definition, counts, blockMs),
+  );
+  return { ...overdispersion, groupings };
+};
 
 const addCountsToDispersionWindows = (
   view: DispersionView,
@@ -110,13 +108,10 @@ const addCountsToDispersionWindows = (
 const addTimeWindowToDispersionSums = (
   split: DispersionSums,
   cells: DispersionView['currentWindow'],
-): DispersionSums =>
-  cells.length < 2
-    ? split
-    : addFailureSplit(
-        split,
-        cells.map(([, tally]) => tally),
-      );
+): DispersionSums => {
+  const counts = cells.map(([, tally]) => tally);
+  return counts.length < 2 ? split : addFailureSplit(split, counts);
+};
 
 /**
  * Reduces the dispersion estimate's unfinished time windows to sums before the state is saved. An unfinished window
@@ -135,10 +130,7 @@ export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): O
  * Estimates the dispersion factor (phi) from the reference version, which is usually stable. Both its history and this
  * rollout are used. `confidence` ranges from 0 to 1.
  */
-export const estimateReferenceDispersion = (
-  { groupings }: Overdispersion,
-  calibration: Calibration,
-): { readonly dispersion: number; readonly confidence: number } => {
+const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration: Calibration) => {
   const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
     groupings.map(({ sums, currentWindow }) => addTimeWindowToDispersionSums(sums, currentWindow));
   const primarySums = 2 * shortByPod.failures < byTime.failures ? byTime : shortByPod;
@@ -147,12 +139,9 @@ export const estimateReferenceDispersion = (
     shortEstimate.value > 1 + STANDARD_ERROR_FACTORS.seen * shortEstimate.standardError
       ? shortEstimate.value * (1 + STANDARD_ERROR_FACTORS.margin * shortEstimate.standardError)
       : 1;
-  const dispersion = Math.max(
-    calibration.dispersion,
-    longEstimate.value > shortPhi * (1 + STANDARD_ERROR_FACTORS.longer * longEstimate.standardError)
-      ? longEstimate.value
-      : shortPhi,
-  );
+  const isLongerHigher =
+    longEstimate.value > shortPhi * (1 + STANDARD_ERROR_FACTORS.longer * longEstimate.standardError);
+  const dispersion = Math.max(calibration.dispersion, isLongerHigher ? longEstimate.value : shortPhi);
   const { history } = calibration;
   const historyFailures =
     history === null ? 0 : (history.durationMs / 1_000) * history.requestsPerSecond * history.failureRatio;
@@ -160,10 +149,8 @@ export const estimateReferenceDispersion = (
     primarySums.failures / dispersion / MIN_BURSTS_FOR_ESTIMATE,
     (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.standardError) ** 2,
   );
-  return {
-    dispersion,
-    confidence: Math.min(1, historyFailures / dispersion / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence),
-  };
+  const confidence = Math.min(1, historyFailures / dispersion / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence);
+  return { dispersion, confidence };
 };
 
 /**

@@ -1,7 +1,11 @@
 // Measures stable's request rate just before the rollout, and how much that rate varies.
+
 import type { Calibration } from '../../../base/model/plan.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { PodInterval } from './history.ts';
+import { countRequestsInRange, findHistoryEnd, measureTimeSpan } from './history.ts';
+import { computeMedianScrapeInterval } from './incidents.ts';
 
 const BLOCK_MS: Ms = 60_000;
 /** The rate before the rollout is the mean of this many minutes. A longer period would lag behind the daily curve. */
@@ -12,18 +16,21 @@ const MAX_CHANCE_DISPERSION = 1.8;
 
 /** Sums the requests of all pods for each minute, oldest first. A scrape that spans two minutes is divided. */
 const sumRequestsByMinute = (intervals: readonly PodInterval[]): readonly number[] => {
-  const scrapeMs = intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
+  const scrapeMs = computeMedianScrapeInterval(intervals);
   // The first and the last scrape interval are left out, because only some pods have been scraped in them.
-  const start = intervals.reduce((earliest, { from }) => Math.min(earliest, from), Number.POSITIVE_INFINITY) + scrapeMs;
-  const end = intervals.reduce((latest, { to }) => Math.max(latest, to), 0) - scrapeMs;
-  const blockCount = Math.max(0, Math.floor((end - start) / BLOCK_MS));
+  const end = findHistoryEnd(intervals) - scrapeMs;
+  const blockCount = Math.max(0, Math.floor((measureTimeSpan(intervals) - 2 * scrapeMs) / BLOCK_MS));
   return Array.from({ length: blockCount }, (_, index) => {
-    const blockEnd = end - (blockCount - 1 - index) * BLOCK_MS;
-    return intervals.reduce((sum, { from, to, requests }) => {
-      const overlapMs = Math.min(to, blockEnd) - Math.max(from, blockEnd - BLOCK_MS);
-      return overlapMs > 0 ? sum + (requests * overlapMs) / (to - from) : sum;
-    }, 0);
+    const to = end - (blockCount - 1 - index) * BLOCK_MS;
+    return sumBy(intervals, (interval) => countRequestsInRange(interval, { from: to - BLOCK_MS, to }));
   });
+};
+
+/** Sums the request rates in the last scrape of each pod that is still scraped. */
+export const measureLatestRequestsPerSecond = (intervals: readonly PodInterval[]): number => {
+  const since = findHistoryEnd(intervals) - computeMedianScrapeInterval(intervals);
+  const latest = intervals.filter(({ from, to }) => from <= since && to > since);
+  return sumBy(latest, ({ requests, from, to }) => (1_000 * requests) / (to - from));
 };
 
 /** Returns null if the history is too short or has no requests. */
@@ -31,7 +38,7 @@ export const measureRecentRequestRate = (
   intervals: readonly PodInterval[],
 ): NonNullable<Calibration['traffic']> | null => {
   const blocks = sumRequestsByMinute(intervals);
-  const total = blocks.reduce((sum, requests) => sum + requests, 0);
+  const total = sumBy(blocks, (requests) => requests);
   if (blocks.length < MIN_BLOCKS || total === 0) return null;
   // Differences between neighbouring minutes measure the variance without the daily curve. For Poisson arrivals, their
   // mean square is twice the mean count.

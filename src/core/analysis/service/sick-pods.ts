@@ -3,11 +3,10 @@
 
 import type { RequestCounts, SickPod } from '../../../base/model/evidence.ts';
 import type { CountedSpec, LatencySpec } from '../../../base/model/metric-spec.ts';
-import { computeFailureRatio } from '../comparison/evidence.ts';
-import { scoreHigherRate } from '../comparison/poisson.ts';
+import { computeFailureRatio, sumRequestCounts } from '../comparison/evidence.ts';
+import { scoreHigherRate, toFailureRate } from '../comparison/poisson.ts';
 import { getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import type { PodInterval } from './history.ts';
-import { sumRequestCounts } from './overdispersion-estimate.ts';
 
 /**
  * A sick pod fails `factor` times as often as the others, with a log-likelihood ratio of `logOdds`. It does so in each of
@@ -31,9 +30,8 @@ interface Suspect {
 const computeLevel = ({ requests, failures }: RequestCounts): number => (requests > 0 ? failures / requests : 0);
 
 const keepsFailing = ({ own, parts, others }: Suspect): boolean => {
-  const toRate = ({ failures, requests }: RequestCounts) => ({ events: failures, exposure: requests });
   return (
-    scoreHigherRate(toRate(own), toRate(sumRequestCounts(others)), SICK_POD.factor) >= SICK_POD.logOdds &&
+    scoreHigherRate(toFailureRate(own), toFailureRate(sumRequestCounts(others)), SICK_POD.factor) >= SICK_POD.logOdds &&
     parts.every((part) => computeFailureRatio(part) >= computeFailureRatio(own) / SICK_POD.factor)
   );
 };

@@ -3,6 +3,7 @@ import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { formatCount, formatRate } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 
 /**
  * Stable needs this many requests before a very high error rate is blamed on the metric's selectors. With fewer, a
@@ -38,10 +39,7 @@ const sumCounterSample = ({ requests, failures }: Extract<Sample, { kind: 'count
   // A source without history returns one point per series, which holds the count since the pod started.
   const isSinceStart = [...requests, ...failures].every(({ points }) => points.length < 2);
   const sumSeries = (seriesList: readonly Series[]): number =>
-    seriesList.reduce(
-      (sum, { points }) => sum + (isSinceStart ? (points[0]?.[1] ?? 0) : sumCounterIncreases(points)),
-      0,
-    );
+    sumBy(seriesList, ({ points }) => (isSinceStart ? (points[0]?.[1] ?? 0) : sumCounterIncreases(points)));
   return { requests: sumSeries(requests), failures: sumSeries(failures) };
 };
 

@@ -1,10 +1,12 @@
 // Warns about a plan whose canary cannot get enough requests for the analysis.
+
 import { NO_USERS_ADVICE } from '../../../base/findings/advice-by-reason.ts';
 import { type Advice, type ReportFinding, toYamlSnippet } from '../../../base/findings/finding.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { listPodIntervals, measureTimeSpan } from './history.ts';
 import { findIdlePeriod, type IdlePeriod } from './idle-period.ts';
@@ -47,20 +49,16 @@ export const checkTrafficIsSufficient = (
   }
   const rate = computeRequestRate(history);
   if (rate === null) return;
-  const shortage =
-    spec.analysis.isMinRequestsPerStep === true
-      ? describeStepTrafficShortage(rate, spec)
-      : describeRolloutTrafficShortage(rate, spec);
+  const describeShortage = spec.analysis.isMinRequestsPerStep ? describeStepShortage : describeRolloutShortage;
+  const shortage = describeShortage(rate, spec);
   if (shortage === null) return;
   const loadAdvice = buildGeneratedLoadAdvice(spec);
   const advice = `${shortage.advice}. ${loadAdvice.advice}`;
   report('metrics-low-traffic', { ...loadAdvice, where, message: shortage.message, advice, failsHealthyRelease: true });
 };
 
-const describeMissingUsers = (
-  { durationMs, trialScrapes }: IdlePeriod,
-  { steps, analysis, noDataTimeoutMs }: PlanSpec,
-): string => {
+const describeMissingUsers = ({ durationMs, trialScrapes }: IdlePeriod, spec: PlanSpec): string => {
+  const { steps, analysis, noDataTimeoutMs } = spec;
   // With `min-requests`, the first weight waits for requests. Otherwise the last one does, unless the canary has
   // no series, which ends the rollout sooner.
   const stepCount = analysis.isMinRequestsPerStep ? steps.findIndex(({ weight }) => weight > 0) + 1 : steps.length;
@@ -85,17 +83,9 @@ const buildGeneratedLoadAdvice = ({ load, metrics }: PlanSpec): Advice => {
   return { advice: `${NO_USERS_ADVICE}:`, snippet: toYamlSnippet(...lines) };
 };
 
-type FindingText = Record<'message' | 'advice', string>;
-
-const describeRolloutTrafficShortage = (
-  rate: number,
-  { steps, analysis: { minRequests }, noDataTimeoutMs }: PlanSpec,
-): FindingText | null => {
-  const plannedRequests = steps.reduce(
-    (sum, { weight, intervalMs }) => sum + estimateRequestsAtWeight(rate, weight, intervalMs),
-    0,
-  );
-  const due = Math.floor(plannedRequests + estimateRequestsAtWeight(rate, steps.at(-1)?.weight ?? 0, noDataTimeoutMs));
+const describeRolloutShortage = (rate: number, { steps, analysis: { minRequests }, noDataTimeoutMs }: PlanSpec) => {
+  const plannedRequests = sumBy(steps, ({ weight, intervalMs }) => estimateRequests(rate, weight, intervalMs));
+  const due = Math.floor(plannedRequests + estimateRequests(rate, steps.at(-1)?.weight ?? 0, noDataTimeoutMs));
   if (due >= minRequests) return null;
   const longestIntervalMs = Math.max(...steps.map(({ intervalMs }) => intervalMs));
   const interval = Math.ceil((longestIntervalMs * minRequests) / plannedRequests / MINUTE) * MINUTE;
@@ -107,52 +97,29 @@ const describeRolloutTrafficShortage = (
   };
 };
 
-const describeStepTrafficShortage = (
-  rate: number,
-  { steps, analysis: { minRequests }, noDataTimeoutMs }: PlanSpec,
-): FindingText | null => {
-  const lowTrafficStep = steps.find(
-    ({ weight, intervalMs }) => estimateRequestsAtWeight(rate, weight, intervalMs + noDataTimeoutMs) < minRequests,
+const describeStepShortage = (rate: number, { steps, analysis: { minRequests }, noDataTimeoutMs }: PlanSpec) => {
+  const step = steps.find(
+    (each) => estimateRequests(rate, each.weight, each.intervalMs + noDataTimeoutMs) < minRequests,
   );
-  if (lowTrafficStep === undefined) return null;
-  const expectedRequests = Math.floor(
-    estimateRequestsAtWeight(rate, lowTrafficStep.weight, lowTrafficStep.intervalMs + noDataTimeoutMs),
-  );
-  const totalTime = formatDuration(lowTrafficStep.intervalMs + noDataTimeoutMs);
-  const traffic = `Stable gets ${formatCount(rate * MINUTE)} requests a minute`;
-  return {
-    message: `${traffic}. At ${formatWeight(lowTrafficStep.weight)} the canary can expect ${expectedRequests} in ${totalTime} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
-    advice: buildLowTrafficAdvice(rate, lowTrafficStep, { minRequests, noDataTimeoutMs, expectedRequests }),
-  };
+  if (step === undefined) return null;
+  const totalMs = step.intervalMs + noDataTimeoutMs;
+  const expected = Math.floor(estimateRequests(rate, step.weight, totalMs));
+  const sufficientWeight = Math.ceil((minRequests * 100) / (rate * totalMs)) * 100;
+  const interval = Math.ceil((minRequests * 10_000) / (rate * step.weight) / MINUTE) * MINUTE;
+  // Any one of these fixes is sufficient.
+  const fixes = ['Release when there is more traffic'];
+  if (sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT) fixes.push(`start at ${sufficientWeight / 100}%`);
+  if (interval <= MAX_SUGGESTED_DURATION_MS) fixes.push(`set \`interval: ${interval / MINUTE}m\``);
+  if (expected > 0) fixes.push(`set \`min-requests: ${expected}\`, which detects only large regressions`);
+  const message = `Stable gets ${formatCount(rate * MINUTE)} requests a minute. At ${formatWeight(step.weight)} the canary can expect ${expected} in ${formatDuration(totalMs)} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`;
+  return { message, advice: fixes.join(', or ') };
 };
 
-const estimateRequestsAtWeight = (rate: number, weight: number, ms: Ms): number => (rate * weight * ms) / 10_000;
+const estimateRequests = (rate: number, weight: number, ms: Ms): number => (rate * weight * ms) / 10_000;
 
 /** Returns stable's requests per millisecond, or null if its history is too short. */
 export const computeRequestRate = (history: Sample | null): number | null => {
   const intervals = history === null ? [] : listPodIntervals(history, null);
   const spanMs = measureTimeSpan(intervals);
-  return spanMs < MIN_HISTORY_MS ? null : intervals.reduce((sum, { requests }) => sum + requests, 0) / spanMs;
-};
-
-interface StepRequirement {
-  readonly minRequests: number;
-  readonly noDataTimeoutMs: Ms;
-  readonly expectedRequests: number;
-}
-
-/** Lists alternative fixes for a step with too little traffic. Any one of them is sufficient. */
-const buildLowTrafficAdvice = (
-  rate: number,
-  { weight, intervalMs }: Spec['steps'][number],
-  { minRequests, noDataTimeoutMs, expectedRequests }: StepRequirement,
-): string => {
-  const sufficientWeight = Math.ceil((minRequests * 100) / (rate * (intervalMs + noDataTimeoutMs))) * 100;
-  const interval = Math.ceil((minRequests * 10_000) / (rate * weight) / MINUTE) * MINUTE;
-  const options = ['Release when there is more traffic'];
-  if (sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT) options.push(`start at ${sufficientWeight / 100}%`);
-  if (interval <= MAX_SUGGESTED_DURATION_MS) options.push(`set \`interval: ${interval / MINUTE}m\``);
-  if (expectedRequests > 0)
-    options.push(`set \`min-requests: ${expectedRequests}\`, which detects only large regressions`);
-  return options.join(', or ');
+  return spanMs < MIN_HISTORY_MS ? null : sumBy(intervals, ({ requests }) => requests) / spanMs;
 };

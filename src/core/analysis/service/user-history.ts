@@ -3,9 +3,10 @@
 import { isProbeRoute, readRouteFromLabels } from '../../../base/model/http-routes.ts';
 import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { listRequestSeries, mapSampleSeries, withAppPodNames } from '../counting/new-series.ts';
-import { listPodIntervals, type PodInterval } from './history.ts';
+import { groupByPod, listPodIntervals, type PodInterval } from './history.ts';
 
 /**
  * Stable's requests are compared with its expected health probes over windows of this length. A window is long enough
@@ -39,13 +40,13 @@ export const listScrapeIntervalsForRoute = (
   sample: Sample,
   signals: Signals,
   route: string | null,
-): readonly PodInterval[] =>
-  listPodIntervals(
-    mapSampleSeries(withAppPodNames(sample, signals), (series) =>
-      route === null || getSeriesRoute(series, signals) === route ? series : withZeroValues(series),
-    ),
-    null,
+): readonly PodInterval[] => {
+  const isOnRoute = (series: Series): boolean => route === null || getSeriesRoute(series, signals) === route;
+  const own = mapSampleSeries(withAppPodNames(sample, signals), (each) =>
+    isOnRoute(each) ? each : withZeroValues(each),
   );
+  return listPodIntervals(own, null);
+};
 
 interface PodWindow {
   readonly durationMs: Ms;
@@ -54,18 +55,14 @@ interface PodWindow {
 }
 
 export const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms): readonly PodWindow[] =>
-  [...Map.groupBy(intervals, ({ pod }) => pod).values()].flatMap((podIntervals) => {
+  groupByPod(intervals).flatMap((own) => {
     const windows: PodWindow[] = [];
-    let currentWindow: PodWindow = { durationMs: 0, scrapeCount: 0, requests: 0 };
-    for (const { from, to, requests } of podIntervals) {
-      currentWindow = {
-        durationMs: currentWindow.durationMs + to - from,
-        scrapeCount: currentWindow.scrapeCount + 1,
-        requests: currentWindow.requests + requests,
-      };
-      if (currentWindow.durationMs < minMs) continue;
-      windows.push(currentWindow);
-      currentWindow = { durationMs: 0, scrapeCount: 0, requests: 0 };
+    let [durationMs, scrapeCount, requests] = [0, 0, 0];
+    for (const { from, to, requests: added } of own) {
+      [durationMs, scrapeCount, requests] = [durationMs + to - from, scrapeCount + 1, requests + added];
+      if (durationMs < minMs) continue;
+      windows.push({ durationMs, scrapeCount, requests });
+      [durationMs, scrapeCount, requests] = [0, 0, 0];
     }
     return windows;
   });
@@ -85,14 +82,10 @@ export const doRequestsAlwaysCoverProbes = (
   [0, PROBE_WINDOW_MS].every((minMs) => {
     const windows = mergeIntervalsIntoWindows(intervals, minMs);
     const countExpectedProbes = ({ durationMs, scrapeCount }: PodWindow): number =>
-      withoutStartupProbes(probes).reduce(
-        (sum, { intervalMs }) => sum + Math.floor(durationMs / intervalMs - 0.05),
-        scrapeCount * perScrape,
-      );
-    return (
-      windows.filter((window) => window.requests < countExpectedProbes(window)).length <=
-      MAX_SHORT_WINDOW_SHARE * windows.length
-    );
+      scrapeCount * perScrape +
+      sumBy(withoutStartupProbes(probes), ({ intervalMs }) => Math.floor(durationMs / intervalMs - 0.05));
+    const shortWindows = windows.filter((window) => window.requests < countExpectedProbes(window));
+    return shortWindows.length <= MAX_SHORT_WINDOW_SHARE * windows.length;
   });
 
 /**
@@ -103,7 +96,7 @@ export const selectProbesCountedByApp = (
   history: Sample | null,
   signals: Signals,
   probes: readonly CountedProbe[],
-): readonly CountedProbe[] =>
+): CountedProbe[] =>
   [...Map.groupBy(probes, ({ route }) => route)].flatMap(([route, routeProbes]) =>
     history === null ||
     doRequestsAlwaysCoverProbes(listScrapeIntervalsForRoute(history, signals, route), routeProbes, 0)
@@ -119,7 +112,7 @@ export const areProbesHiddenByUsers = (history: Sample | null, signals: Signals)
   const probes = withoutStartupProbes(signals.probes).filter(({ route, isInferred }) => route === null && !isInferred);
   if (probes.length === 0 || signals.routeLabels.length > 0) return false;
   if (history === null) return true;
-  const probesPerMs = probes.reduce((sum, { intervalMs }) => sum + 1 / intervalMs, 0);
+  const probesPerMs = sumBy(probes, ({ intervalMs }) => 1 / intervalMs);
   const windows = mergeIntervalsIntoWindows(listScrapeIntervalsForRoute(history, signals, null), IDLE_WINDOW_MS);
   const quietWindows = windows.filter(
     ({ requests, durationMs }) => requests < BUSY_MULTIPLE_OF_PROBES * probesPerMs * durationMs,
@@ -149,8 +142,7 @@ export const detectWhetherScrapesAreCounted = (
   const estimateProbeCount = (ms: Ms): number =>
     withoutStartupProbes(probes).reduce((sum, { intervalMs }) => sum + ms / intervalMs, 0);
   const nonProbeRequestsPerScrape =
-    intervals.reduce((sum, { from, to, requests }) => sum + requests - estimateProbeCount(to - from), 0) /
-    intervals.length;
+    sumBy(intervals, ({ from, to, requests }) => requests - estimateProbeCount(to - from)) / intervals.length;
   const areScrapesInfrequent = intervals.every(({ from, to }) => to - from >= 5_000);
   // One burst, such as a few requests by hand, spoils the mean, but leaves the other windows with nothing but scrapes.
   const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
@@ -216,7 +208,7 @@ export const withoutProbesInHistory = (history: Sample, signals: Signals | undef
     const candidates = listRequestSeries(sample).filter(
       (series) => route === null || getSeriesRoute(series, signals) === route,
     );
-    const busiest = [...Map.groupBy(candidates, ({ pod }) => pod).values()].flatMap((podSeries) =>
+    const busiest = groupByPod(candidates).flatMap((podSeries) =>
       podSeries.sort((a, b) => getTotalIncrease(b) - getTotalIncrease(a)).slice(0, 1),
     );
     const probesBySeries = new Map(

@@ -2,6 +2,7 @@
 
 import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
 import type { RecognisedGate } from '../../../base/model/query-gate.ts';
 import { computeQueryValue, formatQueryValue } from '../../../base/model/query-value.ts';
@@ -17,7 +18,8 @@ import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts'
 import { formatCount, formatDuration, formatVersionName } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import type { ScrapedReadings } from '../comparison/comparing.ts';
-import { mayUsersHaveBeenSubtracted } from '../counting/assumed-probes.ts';
+import { isAwaitingFirstWeight } from '../comparison/trickle.ts';
+import { mayUsersHaveBeenSubtracted, withAssumedProbesAsUsers } from '../counting/assumed-probes.ts';
 import { addValuesToTimeline } from '../counting/timeline.ts';
 import { type ComparedCounts, doVersionsDiffer, isBreachCertain } from './certainty.ts';
 import {
@@ -102,15 +104,12 @@ const sumReadings = (
   readings: readonly ScrapeReading[],
 ): RouteCounts => {
   const keepsProbes = !hasRelativeThreshold(gate) || mayUsersHaveBeenSubtracted(rollout, name);
-  return mergeRoutes(
-    readings.flatMap(({ counts, assumedProbes }) =>
-      keepsProbes && assumedProbes ? [counts, assumedProbes.counts] : counts,
-    ),
-  );
+  return mergeRoutes(readings.map((each) => (keepsProbes ? withAssumedProbesAsUsers(each, 'latency') : each).counts));
 };
 
 export const measureRecognisedQuery = (
   rollout: Rollout,
+  spec: EvidenceSpec,
   gate: RecognisedGate,
   metric: MetricState,
   scraped: Readonly<Record<VersionRole, ScrapedReadings>>,
@@ -125,13 +124,8 @@ export const measureRecognisedQuery = (
   const sumVersion = (version: VersionRole): RouteCounts =>
     sumReadings(rollout, gate, metric.name, gate.isServiceWide ? newReadings : scraped[version].readings);
   const added = { canary: sumVersion('canary'), stable: sumVersion('stable') };
-  let window = slideQueryWindow(
-    addToQueryWindow(metric.queryWindow ?? EMPTY_QUERY_WINDOW, added, windowMs, now),
-    subject,
-    windowMs,
-    now,
-  );
-
+  let window = addToQueryWindow(metric.queryWindow ?? EMPTY_QUERY_WINDOW, added, windowMs, now);
+  window = slideQueryWindow(window, subject, windowMs, now);
   const compare = (counts: CountsPerVersion): ComparedCounts => ({
     subject: counts[subject],
     reference: gate.isServiceWide || hasNonZeroWeight(rollout, other) ? counts[other] : {},
@@ -142,6 +136,7 @@ export const measureRecognisedQuery = (
   const breach = describeBreach(gate, current, subject);
   const hasFailed =
     breach !== null &&
+    !isAwaitingFirstWeight(rollout, spec, metric) &&
     now - (window.failedAt ?? 0) >= Math.max(gate.intervalMs, counterIntervalMs) &&
     describeBreach(gate, fillWithPerfectRequests(rollout, metric, unjudged, windowMs), subject) !== null &&
     (isBreachCertain(gate, unjudged) || isBreachCertain(gate, release));

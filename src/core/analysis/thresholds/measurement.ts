@@ -71,15 +71,8 @@ export const recordQueryMeasurement = (
   const sample = isRelativeTotal(spec)
     ? preferShortenedRangeSample(getSample(subject))
     : selectSampleToAnalyse(spec, getSample(subject), referenceValue);
-  if (sample?.kind !== 'value')
-    return recordMissingValue(
-      rollout,
-      metric,
-      spec,
-      describeUnusableSample(sample, subject) ?? `no value for ${subject}`,
-      now,
-    );
-
+  const problem = describeUnusableSample(sample, subject) ?? `no value for ${subject}`;
+  if (sample?.kind !== 'value') return recordMissingValue(rollout, metric, spec, problem, now);
   const { value } = sample;
   const isRangeShortened = sample !== getSample(subject);
   const limits = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now) ? { ...spec, min: null } : spec;
@@ -93,12 +86,8 @@ export const recordQueryMeasurement = (
   if (result.kind === 'unknown' && subject === 'canary' && hasReference) {
     const key = spec.maxDecrease === undefined ? 'max-increase' : 'max-decrease';
     const advice = key === 'max-increase' && referenceValue !== null ? '; add `max`' : '';
-    return markMetricWithoutData(
-      rollout,
-      { ...metric, lastValues },
-      `\`${key}\` needs a value above zero for stable${advice}`,
-      now,
-    );
+    const reason = `\`${key}\` needs a value above zero for stable${advice}`;
+    return markMetricWithoutData(rollout, { ...metric, lastValues }, reason, now);
   }
   const isFailed = result.kind === 'failed';
   const inheritedFailure =

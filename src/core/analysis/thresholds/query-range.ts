@@ -1,7 +1,7 @@
 // Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary, a
 // control, stable before its update, or an incident from before the canary existed.
 
-import { hasRelativeThreshold, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold, isPromqlMetric, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
 import { findLastControlEnd } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, ShortenedQuery } from '../../../base/model/sample.ts';
@@ -18,21 +18,20 @@ import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units
 import { getVersionUnderTest } from '../counting/metric-state.ts';
 import { classifyTotal } from './totals.ts';
 
-export const parseMetricPromql = ({ query, provider, metricEndpoint }: MeasuredSpec): Expression | null =>
-  provider === undefined && metricEndpoint === undefined ? parsePromql(query) : null;
+export const parseMetricPromql = (spec: MeasuredSpec): Expression | null =>
+  isPromqlMetric(spec) ? parsePromql(spec.query) : null;
 
 /** True for a total that is only compared with stable's. It is scaled to the weight, so it must cover no other weight. */
 export const isRelativeTotal = (spec: MeasuredSpec): boolean =>
   spec.min === null && spec.max === null && classifyTotal(parseMetricPromql(spec)) !== null;
 
+const listFixedRanges = (spec: MeasuredSpec): readonly RangeSelector[] =>
+  listCanaryOrStableRangeSelectors(parseMetricPromql(spec)).filter(({ durationMs }) => durationMs > 0);
+
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
-const findEarliestQueryRangeStart = (
-  rollout: Rollout,
-  spec: MeasuredSpec,
-  version: VersionRole,
-  expression: Expression | null,
-  rangeSelectors: readonly RangeSelector[],
-): Ms | null => {
+const findEarliestQueryRangeStart = (rollout: Rollout, spec: MeasuredSpec, version: VersionRole): Ms | null => {
+  const expression = parseMetricPromql(spec);
+  const rangeSelectors = listFixedRanges(spec);
   if (comparesDifferentRanges(expression)) return null;
   if (isRelativeTotal(spec) && rollout.plan.controller === undefined) return rollout.stage.verifiedAt;
   if (version === 'canary') return findLastControlEnd(rollout.analysis) ?? rollout.record.startedAt;
@@ -51,12 +50,10 @@ export const shortenQueryRanges = (
   version: VersionRole,
   now: Ms,
 ): ShortenedQuery | null => {
-  const expression = parseMetricPromql(spec);
-  const rangeSelectors = listCanaryOrStableRangeSelectors(expression).filter(({ durationMs }) => durationMs > 0);
-  const periodStart = findEarliestQueryRangeStart(rollout, spec, version, expression, rangeSelectors);
+  const periodStart = findEarliestQueryRangeStart(rollout, spec, version);
   if (periodStart === null) return null;
   const seconds = Math.max(1, Math.floor((now - periodStart) / 1_000));
-  const tooLongRanges = rangeSelectors.filter(({ durationMs }) => durationMs >= (seconds + 1) * 1_000);
+  const tooLongRanges = listFixedRanges(spec).filter(({ durationMs }) => durationMs >= (seconds + 1) * 1_000);
   if (tooLongRanges.length === 0) return null;
   const query = tooLongRanges.reduceRight(
     (text, { durationOffsets: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,

@@ -1,15 +1,18 @@
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import { hasRelativeThreshold, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold, isPromqlMetric, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
 import type { QueryGate } from '../../../base/model/query-gate.ts';
 import { formatQueryValue } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
-import { listExpressionSelectors, parsePromql } from '../../../base/promql/expression.ts';
+import { listExpressionSelectors } from '../../../base/promql/expression.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import { formatNumber, formatVersionName } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { buildVerdict } from '../comparison/check.ts';
+import { parseMetricPromql } from './query-range.ts';
 import { getMinRateWindowMs } from './query-windows.ts';
+import type { ReferenceScale } from './totals.ts';
 
 /**
  * The result of checking one measurement against its thresholds. `unknown` means that a relative threshold lacks a
@@ -19,9 +22,6 @@ export type ThresholdResult =
   | { readonly kind: 'fine' }
   | { readonly kind: 'failed'; readonly why: string }
   | { readonly kind: 'unknown' };
-
-/** The least and the most that an equal version's value may be, as a multiple of the other version's. */
-export type ReferenceScale = readonly [lowest: number, highest: number];
 
 /**
  * Checks a measured value against a metric's thresholds. A value equal to a threshold passes. `max-increase` and
@@ -48,18 +48,14 @@ export const checkThresholds = (
     return { kind: isIncreaseKnown && isDecreaseKnown ? 'fine' : 'unknown' };
   }
 
-  const describeReference = (scale: number): string =>
-    `${formatVersionName(getOtherVersion(subject))}'s ${format(referenceValue)}${scale === 1 ? '' : ', scaled to the weight,'}`;
+  const describeLimit = (limit: number, scale: number, change: string, share: number): string =>
+    `${format(limit)} (${formatVersionName(getOtherVersion(subject))}'s ${format(referenceValue)}${scale === 1 ? '' : ', scaled to the weight,'} ${change} ${formatNumber(share * 100, '%')})`;
   const upperLimit = referenceValue * highestScale * (1 + (maxIncrease ?? 0));
   if (maxIncrease !== null && value > upperLimit)
-    return fail(
-      `exceeds ${format(upperLimit)} (${describeReference(highestScale)} plus ${formatNumber(maxIncrease * 100, '%')})`,
-    );
+    return fail(`exceeds ${describeLimit(upperLimit, highestScale, 'plus', maxIncrease)}`);
   const lowerLimit = referenceValue * lowestScale * (1 - (maxDecrease ?? 0));
   if (maxDecrease !== undefined && value < lowerLimit)
-    return fail(
-      `is below ${format(lowerLimit)} (${describeReference(lowestScale)} minus ${formatNumber(maxDecrease * 100, '%')})`,
-    );
+    return fail(`is below ${describeLimit(lowerLimit, lowestScale, 'minus', maxDecrease)}`);
   return { kind: 'fine' };
 };
 
@@ -70,10 +66,8 @@ export const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): bo
 type FailureCounts = Pick<MetricState, 'failedInStep' | 'failedInRollout'>;
 
 /** Unlike in Flagger, reaching `failed-checks` rolls back at once, and missing data is not a failed check. */
-export const hasTooManyFailedMeasurements = (
-  gate: QueryGate,
-  { failedInStep, failedInRollout }: FailureCounts,
-): boolean => (gate.failedChecks === null ? failedInStep > gate.failureLimit : failedInRollout >= gate.failedChecks);
+export const hasTooManyFailedMeasurements = (gate: QueryGate, counts: FailureCounts): boolean =>
+  gate.failedChecks === null ? counts.failedInStep > gate.failureLimit : counts.failedInRollout >= gate.failedChecks;
 
 /** Returns a clause to append, which says how much of a gate's tolerance is used up. */
 export const formatFailedMeasurements = (gate: QueryGate, { failedInStep, failedInRollout }: FailureCounts): string => {
@@ -92,16 +86,12 @@ export const analyseThresholdMetric = (
   counts: FailureCounts,
   failure: string | null,
 ): MetricVerdict => {
-  const buildVerdict = (kind: MetricVerdict['kind'], text: string): MetricVerdict => ({
-    kind,
-    evidenceScore: null,
-    explanation: `${text}${formatFailedMeasurements(gate, counts)}`,
-  });
+  const tolerated = formatFailedMeasurements(gate, counts);
   const hasFailed = hasTooManyFailedMeasurements(gate, counts);
-  if (failure !== null) return buildVerdict(hasFailed ? 'failed' : 'held', failure);
+  if (failure !== null) return buildVerdict(hasFailed ? 'failed' : 'held', `${failure}${tolerated}`);
   if (hasFailed && gate.failedChecks === null)
-    return buildVerdict('failed', 'the value was outside its thresholds earlier');
-  return buildVerdict('pass', 'within its thresholds');
+    return buildVerdict('failed', `the value was outside its thresholds earlier${tolerated}`);
+  return buildVerdict('pass', `within its thresholds${tolerated}`);
 };
 
 /**
@@ -117,21 +107,12 @@ const TERMINATION_GRACE_MS: Ms = 30_000;
  * Explains why a query for the updated stable may still include the old version's data, or returns null. This can
  * happen because stable keeps its name across the update.
  */
-const explainOldVersionInQuery = (
-  { plan, stage }: Rollout,
-  { query, provider, metricEndpoint }: MeasuredSpec,
-  now: Ms,
-): string | null => {
-  if (
-    provider !== undefined ||
-    metricEndpoint !== undefined ||
-    findPlaceholders(query).some(({ name }) => name === 'pods')
-  )
-    return null;
-  const lookback = classifyQueryLookback(query);
-  const isRecorded = listExpressionSelectors(parsePromql(query)).some(({ metric }) =>
-    RECORDING_RULE_RANGE_PATTERN.test(metric ?? ''),
-  );
+const explainOldVersionInQuery = ({ plan, stage }: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
+  const expression = parseMetricPromql(spec);
+  if (!isPromqlMetric(spec) || findPlaceholders(spec.query).some(({ name }) => name === 'pods')) return null;
+  const lookback = classifyQueryLookback(spec.query);
+  const selectors = listExpressionSelectors(expression);
+  const isRecorded = selectors.some(({ metric }) => RECORDING_RULE_RANGE_PATTERN.test(metric ?? ''));
   if (lookback === 'range' || isRecorded)
     return 'the query range still includes the old version, which was outside the thresholds. Use `[{{window}}]` as the range to avoid this wait';
   const areOldPodsTerminating =

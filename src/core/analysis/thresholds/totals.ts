@@ -7,7 +7,9 @@ import { type Expression, isFunctionCall, listSubexpressions } from '../../../ba
 import { COUNTER_FUNCTIONS } from '../../../base/promql/ranges.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
-import type { ReferenceScale } from './threshold.ts';
+
+/** The least and the most that an equal version's value may be, as a multiple of the other version's. */
+export type ReferenceScale = readonly [lowest: number, highest: number];
 
 const isPlainSeries = (part: Expression): boolean =>
   part.kind === 'selector' || part.kind === 'range' || isFunctionCall(part, 'sum', ...COUNTER_FUNCTIONS);

@@ -2,6 +2,7 @@
 
 import { FAILED_KEY, parseCountKey, toCountKey, WARM_UP_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import {
@@ -11,8 +12,10 @@ import {
   type PodPeriod,
   type WarmUp,
 } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { computeFailureRatio } from '../comparison/evidence.ts';
-import type { EvidenceSpec } from '../comparison/verdict.ts';
+import { listRouteLatencies } from '../comparison/mean-latency-text.ts';
+import { assumeRouteFactor } from '../comparison/slowdown.ts';
 import { isUnnamedPod, listPodHistories, sumPeriods } from './pod-history.ts';
 
 /** No two pods warm up alike, so a pod may have this multiple of the measured warm-up. */
@@ -32,22 +35,35 @@ const divideAmongAgeGroups = (age: number, requests: number): readonly number[] 
 };
 
 /** A warm-up ends. Beyond the measured ages, it is taken to halve with each age group. */
-const getExtraLatency = ({ extraLatency }: WarmUp, group: number): number =>
+const getExtraLatency = (extraLatency: readonly number[], group: number): number =>
   extraLatency[group] ?? (extraLatency.at(-1) ?? 0) / 2 ** (group + 1 - extraLatency.length);
 
-const combineWarmUps = (a: WarmUp, b: WarmUp, combine: (a: number, b: number) => number): WarmUp => ({
-  extraLatency: Array.from({ length: Math.max(a.extraLatency.length, b.extraLatency.length) }, (_, group) =>
-    combine(getExtraLatency(a, group), getExtraLatency(b, group)),
-  ),
-  failures: combine(a.failures, b.failures),
-});
-
-/** Returns the warm-up that this rollout's controls or the last promoted release have shown. */
-export const getKnownWarmUp = ({ plan, analysis: { rechecks = [] } }: Rollout): WarmUp =>
-  rechecks.reduce(
-    (known, { control }) => (control?.warmUp === undefined ? known : combineWarmUps(known, control.warmUp, Math.max)),
-    plan.serviceProfile?.warmUp ?? NO_WARM_UP,
+/** Sums the extra latency of the requests that follow a pod's age, in multiples of stable's mean. */
+export const sumExtraLatency = (extraLatency: readonly number[], age: number, requests: number): number =>
+  divideAmongAgeGroups(age, requests).reduce(
+    (sum, share, group) => sum + share * getExtraLatency(extraLatency, group),
+    0,
   );
+
+const combineCurves = (a: readonly number[], b: readonly number[], combine: (a: number, b: number) => number) =>
+  Array.from({ length: Math.max(a.length, b.length) }, (_, group) =>
+    combine(getExtraLatency(a, group), getExtraLatency(b, group)),
+  );
+
+/**
+ * Returns the warm-up that this rollout's controls or the last promoted release have shown. Failures are only allowed
+ * after a control, because on a quiet service a pod's first requests are most of its requests.
+ */
+export const getKnownWarmUp = ({ plan, analysis: { rechecks = [] } }: Rollout): WarmUp => {
+  let known: WarmUp = { extraLatency: [], ...plan.serviceProfile?.warmUp, failures: 0 };
+  for (const { extraLatency, routeFactors, failures } of rechecks.flatMap(({ control }) => control?.warmUp ?? []))
+    known = {
+      extraLatency: combineCurves(known.extraLatency, extraLatency, Math.max),
+      routeFactors: { ...known.routeFactors, ...routeFactors },
+      failures: Math.max(known.failures, failures),
+    };
+  return known;
+};
 
 /** Counts the failures in the scrapes that hold a pod's first requests. */
 export const countFirstFailures = (periods: readonly PodPeriod[]): number =>
@@ -57,26 +73,35 @@ export const countFirstFailures = (periods: readonly PodPeriod[]): number =>
   );
 
 const measureExtraLatency = (periods: readonly PodPeriod[]): readonly number[] => {
-  const groups: { requests: number; extraLatency: number }[] = [];
-  for (const { age, requests, extraLatency } of periods) {
-    for (const [index, share] of divideAmongAgeGroups(age, requests).entries()) {
-      const group = groups[index] ?? { requests: 0, extraLatency: 0 };
-      groups[index] = {
-        requests: group.requests + share,
-        extraLatency: group.extraLatency + (extraLatency * share) / requests,
-      };
+  const [requests, latencies]: [number[], number[]] = [[], []];
+  for (const period of periods)
+    for (const [group, share] of divideAmongAgeGroups(period.age, period.requests).entries()) {
+      requests[group] = (requests[group] ?? 0) + share;
+      latencies[group] = (latencies[group] ?? 0) + (period.extraLatency * share) / period.requests;
     }
-  }
   // The allowance of all older pods follows from the last group, so it must not rest on a few requests.
-  const [previous, last] = groups.slice(-2);
-  if (previous !== undefined && last !== undefined && last.requests < previous.requests)
-    groups.splice(-2, 2, {
-      requests: previous.requests + last.requests,
-      extraLatency: previous.extraLatency + last.extraLatency,
-    });
-  return groups.map(({ requests, extraLatency }) =>
-    requests === 0 ? 0 : Number(Math.max(0, extraLatency / requests).toFixed(2)),
-  );
+  if ((requests.at(-1) ?? 0) < (requests.at(-2) ?? 0))
+    for (const sums of [requests, latencies]) sums.push((sums.pop() ?? 0) + (sums.pop() ?? 0));
+  return requests.map((count, group) => count && Number(Math.max(0, (latencies[group] ?? 0) / count).toFixed(2)));
+};
+
+/** With fewer requests, a route that was not slow may still have a warm-up. */
+const MIN_ROUTE_REQUESTS = 20;
+
+/** Measures how the pods' extra latency is divided among the routes. */
+const measureRouteFactors = ({ podHistory, counts }: MetricState): NonNullable<WarmUp['routeFactors']> => {
+  const routes = listRouteLatencies({ canary: podHistory?.counts ?? {}, stable: counts?.stable ?? {} }, 1);
+  const sumRoutes = (getValue: (route: (typeof routes)[number]) => number): number =>
+    sumBy(routes, (route) => route.canaryRequests * getValue(route));
+  const extraLatency = sumRoutes(({ canaryMean, stableMean }) => Math.max(0, canaryMean - stableMean));
+  const meanLatency = sumRoutes(({ stableMean }) => stableMean) / sumRoutes(() => 1);
+  const factors: [string, number][] = [];
+  for (const { route, canaryRequests, canaryMean, stableMean } of extraLatency > 0 ? routes : []) {
+    const factor = (Math.max(0, canaryMean - stableMean) * sumRoutes(() => 1)) / extraLatency;
+    if (canaryRequests >= MIN_ROUTE_REQUESTS || factor > assumeRouteFactor(stableMean, meanLatency))
+      factors.push([route, Number(factor.toFixed(2))]);
+  }
+  return Object.fromEntries(factors);
 };
 
 /** Measures the warm-up of the pods in a metric's history. Returns null if the history lacks their first requests. */
@@ -89,8 +114,9 @@ export const measureWarmUp = (kind: EvidenceSpec['kind'], metric: MetricState): 
     .map(([, periods]) => periods.filter(({ to }) => to < mixedFrom))
     .filter((periods) => periods.length > 0);
   if (pods.length === 0) return null;
-  if (kind === 'latency') return { ...NO_WARM_UP, extraLatency: measureExtraLatency(pods.flat()) };
-  const failures = pods.reduce((sum, periods) => sum + countFirstFailures(periods), 0) / pods.length;
+  if (kind === 'latency')
+    return { extraLatency: measureExtraLatency(pods.flat()), routeFactors: measureRouteFactors(metric), failures: 0 };
+  const failures = sumBy(pods, (periods) => countFirstFailures(periods)) / pods.length;
   return { ...NO_WARM_UP, failures: Math.min(FIRST_REQUESTS, Number(failures.toFixed(2))) };
 };
 
@@ -100,39 +126,29 @@ export const measureWarmUp = (kind: EvidenceSpec['kind'], metric: MetricState): 
  */
 export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
   const known = getKnownWarmUp(rollout);
-  if (known === NO_WARM_UP) return null;
-  const measured: { latency?: WarmUp; counted?: WarmUp } = {};
-  for (const spec of rollout.plan.metrics) {
-    const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
-    if (spec.kind === 'measured' || spec.dryRun || metric === undefined) continue;
-    const warmUp = measureWarmUp(spec.kind, metric);
-    if (warmUp !== null) measured[spec.kind] = combineWarmUps(measured[spec.kind] ?? NO_WARM_UP, warmUp, Math.max);
-  }
+  if (known.extraLatency.length === 0) return null;
+  const { name } = rollout.plan.metrics.find(({ kind, dryRun }) => kind === 'latency' && !dryRun) ?? {};
+  const metric = rollout.analysis.metrics.find((candidate) => candidate.name === name);
   // Slowness that stays may be that of the nodes, or of this version. It must not excuse the next one. A warm-up may
   // outlast the rollout, so the latency is taken to fall once more by as much as it has in the last two age groups.
-  const { extraLatency } = measured.latency ?? known;
+  const { extraLatency } = (metric && measureWarmUp('latency', metric)) ?? known;
   const last = extraLatency.at(-1) ?? 0;
   const lasting = Math.max(0, last - Math.max(0, (extraLatency.at(-3) ?? last) - last));
-  const own = {
-    extraLatency: extraLatency.map((value) => Math.max(0, value - lasting)),
-    failures: (measured.counted ?? known).failures,
-  };
-  return combineWarmUps(own, known, (value, limit) => Number(Math.min(value, WARM_UP_MARGIN * limit).toFixed(2)));
+  const own = extraLatency.map((value) => Math.max(0, value - lasting));
+  const limit = (value: number, allowed: number): number =>
+    Number(Math.min(value, WARM_UP_MARGIN * allowed).toFixed(2));
+  return { ...known, extraLatency: combineCurves(own, known.extraLatency, limit), failures: 0 };
 };
 
 /** Returns the extra latency that some requests of a pod may have, in multiples of stable's mean. */
 export const computeLatencyAllowance = (
   warmUp: WarmUp,
   { age, requests }: Pick<PodPeriod, 'age' | 'requests'>,
-): number =>
-  divideAmongAgeGroups(age, requests).reduce(
-    (sum, share, group) => sum + WARM_UP_MARGIN * share * getExtraLatency(warmUp, group),
-    0,
-  );
+): number => WARM_UP_MARGIN * sumExtraLatency(warmUp.extraLatency, age, requests);
 
 const withLatencyAllowance = (warmUp: WarmUp, { reading, pods }: AgedReading): ScrapeReading => {
   const requests = reading.requests / pods.length;
-  const allowance = pods.reduce((sum, { age }) => sum + computeLatencyAllowance(warmUp, { age, requests }), 0);
+  const allowance = sumBy(pods, ({ age }) => computeLatencyAllowance(warmUp, { age, requests }));
   return { ...reading, counts: { ...reading.counts, [toCountKey(WARM_UP_KEY, '')]: allowance } };
 };
 

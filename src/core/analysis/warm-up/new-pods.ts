@@ -5,6 +5,7 @@ import type { LatencySpec } from '../../../base/model/metric-spec.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { NewPodAssessment } from '../comparison/scored-metric.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { canRunControl, findControlBeforePods } from '../control/plan.ts';
@@ -44,7 +45,7 @@ const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Co
   const requests = sumPeriods(periods, 'requests');
   if (requests < FIRST_REQUESTS) return null;
   const warmUp = getKnownWarmUp(rollout);
-  const allowed = 1 + periods.reduce((sum, period) => sum + computeLatencyAllowance(warmUp, period), 0) / requests;
+  const allowed = 1 + sumBy(periods, (period) => computeLatencyAllowance(warmUp, period)) / requests;
   // A warm-up is measured on few requests too, which adds to the error.
   const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (measured?.requests ?? 0);
   const significantFactor = computeSignificantFactor(requests, warmUpRequests);

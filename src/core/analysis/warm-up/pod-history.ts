@@ -1,13 +1,14 @@
 // Records how each pod of the version under test has fared since its first request.
 
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { MAX_TRACKED_PODS } from '../../../base/model/pod-health.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { AgedReading, PodPeriod } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { getOtherVersion, type Ms } from '../../../base/util/units.ts';
 import { createLatencyRater } from '../comparison/latency-profiles.ts';
-import type { EvidenceSpec } from '../comparison/scored-metric.ts';
 
 /** The entries for pods that the series do not name begin with this character, which no pod name has. */
 const UNNAMED_POD_PREFIX = '#';
@@ -81,7 +82,8 @@ export const updatePodHistory = (
           addRouteCounts(referenceReadings.map((reading) => reading.counts)),
           counts?.[getOtherVersion(versionUnderTest)] ?? {},
         );
-  if (rateLatency === null) return { periodsByPod, unrated };
+  const ownCounts = addRouteCounts([podHistory?.counts ?? {}, ...agedReadings.map(({ reading }) => reading.counts)]);
+  if (rateLatency === null) return { periodsByPod, counts: ownCounts, unrated };
   for (const { reading, pods } of unrated) {
     const { extraLatency, relativeLatency } = rateLatency(reading.counts);
     const period = {
@@ -94,7 +96,7 @@ export const updatePodHistory = (
     };
     for (const { name, age } of pods) periodsByPod[name] = appendPeriod(periodsByPod[name] ?? [], { ...period, age });
   }
-  return { periodsByPod, unrated: [] };
+  return { periodsByPod, counts: ownCounts, unrated: [] };
 };
 
 export const listPodHistories = ({ podHistory }: Pick<MetricState, 'podHistory'>): readonly (readonly PodPeriod[])[] =>
@@ -103,4 +105,4 @@ export const listPodHistories = ({ podHistory }: Pick<MetricState, 'podHistory'>
 export const sumPeriods = (
   periods: readonly PodPeriod[],
   field: 'requests' | 'failures' | 'extraLatency' | 'relativeLatency',
-): number => periods.reduce((sum, period) => sum + period[field], 0);
+): number => sumBy(periods, (period) => period[field]);

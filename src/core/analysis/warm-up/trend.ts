@@ -2,6 +2,7 @@
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import { FIRST_REQUESTS, type PodPeriod } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { isUnnamedPod, sumPeriods } from './pod-history.ts';
@@ -47,11 +48,15 @@ export const listRecentPeriods = (metric: Pick<MetricState, 'podHistory'>): read
   listLivePods(metric).flatMap(([, periods]) => splitInHalves(periods).findLast((half) => half.length > 0) ?? []);
 
 interface PodTrend {
+  /** The requests that would measure the change as precisely if both halves had equally many. */
   readonly requests: number;
   readonly factor: number;
   /** The logarithm of the second half's latency over the highest that counts as faster. Null with too little data. */
   readonly logChange: number | null;
 }
+
+const computeMeanRequestTime = (periods: readonly PodPeriod[]): number =>
+  sumBy(periods, ({ from, to, requests }) => (requests * (from + to)) / 2) / sumPeriods(periods, 'requests');
 
 const measurePodTrend = (periods: readonly PodPeriod[]): PodTrend => {
   const halves = splitInHalves(periods).filter((half) => half.length > 0);
@@ -60,9 +65,14 @@ const measurePodTrend = (periods: readonly PodPeriod[]): PodTrend => {
   const observedMs = Math.min(MAX_WARM_UP_WAIT_MS, (periods.at(-1)?.to ?? 0) - (periods[0]?.from ?? 0));
   const hasTwoHalves =
     halves.filter((half) => sumPeriods(half, 'requests') >= Math.max(FIRST_REQUESTS, requests / 5)).length === 2;
-  const logChange = Math.log(later / earlier) - (Math.log(TREND.factor) * observedMs) / TREND.ms;
+  // After a trickle, most requests of the first half are late ones, so less time lies between the halves.
+  const [earlierAt = 0, laterAt = 0] = halves.map(computeMeanRequestTime);
+  const spanMs = Math.min(observedMs, 2 * (laterAt - earlierAt));
+  const logChange = Math.log(later / earlier) - (Math.log(TREND.factor) * spanMs) / TREND.ms;
   const isMeasured = hasTwoHalves && observedMs >= TREND.ms && Number.isFinite(logChange);
-  return { requests, factor: Math.min(earlier, later), logChange: isMeasured ? logChange : null };
+  const factor = Math.min(earlier, later);
+  if (!isMeasured) return { requests, factor, logChange: null };
+  return { requests: 4 / sumBy(halves, (half) => 1 / sumPeriods(half, 'requests')), factor, logChange };
 };
 
 /** Returns null if no pod is new any more. */
@@ -77,7 +87,7 @@ export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory
   const trends = newPods.map(([, periods]) => measurePodTrend(periods));
   const measured = trends.filter(({ logChange }) => logChange !== null);
   const sumRequests = (pods: readonly PodTrend[], getValue = (_: PodTrend): number => 1): number =>
-    pods.reduce((sum, pod) => sum + pod.requests * getValue(pod), 0);
+    sumBy(pods, (pod) => pod.requests * getValue(pod));
   const computeFactor = (pods: readonly PodTrend[]): number =>
     sumRequests(pods, ({ factor }) => factor) / sumRequests(pods);
   if (sumRequests(measured, ({ logChange }) => logChange ?? 0) < 0)

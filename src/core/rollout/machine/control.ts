@@ -13,13 +13,17 @@ import type { Ms } from '../../../base/util/units.ts';
 import {
   CONTROL_TESTS,
   computeUnexplainedSlowdown,
+  countTrickleSuccesses,
   findFailingControl,
   findFailuresAtStart,
   findHangingControl,
   findStalledControl,
+  isSlownessUnlikeControl,
+  MIN_TRICKLE_SUCCESSES,
   measureRepairedShares,
   planControl,
   RELEVANT_SLOWDOWN,
+  recordCanaryWarmUp,
 } from '../../analysis/control.ts';
 import { withoutEvidence, withReplacedPods } from '../../analysis/samples.ts';
 import { type AfterControl, describeControlResult, describeFinishedControl } from './describe-control.ts';
@@ -32,8 +36,7 @@ import { dropCancellableEffects, isStableUnableToTakeTraffic, rollBackOrHalt } f
 const startControlIfNeeded = (rollout: Rollout, reason: Reason, now: Ms): Rollout | null => {
   const spec = rollout.plan.metrics.find(({ name }) => name === reason.metric);
   const metric = rollout.analysis.metrics.find(({ name }) => name === reason.metric);
-  if (reason.code !== 'metric-failed' || spec === undefined || spec.kind === 'measured' || metric === undefined)
-    return null;
+  if (spec === undefined || spec.kind === 'measured' || metric?.verdict.kind !== 'failed') return null;
   const control = planControl(rollout, spec, metric);
   if (control === null || isStableUnableToTakeTraffic(rollout, rollout.observation)) return null;
   const signal = spec.kind === 'latency' ? 'slowness' : 'errors';
@@ -112,14 +115,18 @@ export const withControlResultInReason = ({ analysis }: Rollout, reason: Reason)
   const { control, rollbackReason } = analysis.rechecks?.findLast((recheck) => recheck.control !== undefined) ?? {};
   const isSameFinding = rollbackReason?.metric === reason.metric && rollbackReason?.cause === reason.cause;
   const result = control !== undefined && isSameFinding ? describeControlResult(control) : null;
-  if (result === null || reason.code !== 'metric-failed') return reason;
+  if (result === null || reason.code !== rollbackReason?.code) return reason;
   const hint = control?.symptom === 'slowness' ? '. If only the new version has to warm up, set `ignore-first`' : '';
   return { ...reason, text: `${reason.text}. ${result}${hint}` };
 };
 
-const deployControl = (rollout: Rollout, now: Ms): Rollout => {
+const deployControl = (rollout: Rollout, { control, metric }: ControlledMetric, now: Ms): Rollout => {
   const node = rollout.observation?.canary?.nodeName;
-  const deployed = updateControl(rollout, { deployedAt: now, ...(node !== undefined && { node }) });
+  const deployed = updateControl(rollout, {
+    deployedAt: now,
+    ...(node !== undefined && { node }),
+    ...(control.symptom === 'slowness' && recordCanaryWarmUp(metric)),
+  });
   return enterStageByName(deployed, 'control-start', now);
 };
 
@@ -138,12 +145,16 @@ const withEvidenceForNewPods = ({ symptom, warmUp, wasInterrupted }: Control, me
 };
 
 /** Records the control's result when it loses its weight. */
-const measureControl = (rollout: Rollout, { recheck, control, metric }: ControlledMetric, now: Ms): Rollout => {
-  const reading = CONTROL_TESTS[control.symptom].measureControl(control, metric, rollout.stage.verifiedAt ?? now);
+const measureControl = (rollout: Rollout, running: ControlledMetric, now: Ms): Rollout => {
+  const { recheck, control } = running;
+  const reading = CONTROL_TESTS[control.symptom].measureControl(rollout, running);
   if (reading === null) return abandonControl(rollout, 'too few of its requests were counted', now);
   const { measured, explanation } = reading;
   const result = { ...control, measured, ...explanation };
-  const isExplained = explanation !== undefined && computeUnexplainedSlowdown(result) < RELEVANT_SLOWDOWN.factor;
+  const isExplained =
+    explanation !== undefined &&
+    computeUnexplainedSlowdown(result) < RELEVANT_SLOWDOWN.factor &&
+    !isSlownessUnlikeControl(result);
   const finished = withLastRecheck(rollout, {
     ...recheck,
     outcome: isExplained ? 'continued' : 'stopped',
@@ -164,8 +175,12 @@ const chooseStepAfterControl = (rollout: Rollout, { recheck, control, metric }: 
     case 'slowness': {
       // A second pod shows whether the node was slow. No node is this slow, but a repaired route may be.
       const isGross = control.measured !== undefined && computeUnexplainedSlowdown(control) >= RELEVANT_SLOWDOWN.gross;
-      return isGross && measureRepairedShares(rollout).size === 0 ? confirm : 'repeat';
+      return (isGross || isSlownessUnlikeControl(control)) && measureRepairedShares(rollout).size === 0
+        ? confirm
+        : 'repeat';
     }
+    case 'silence':
+      return recheck.outcome === 'stopped' ? 'roll-back' : 'repeat';
     case 'missing-responses':
       if (recheck.outcome === 'stopped') return 'roll-back';
       // There was evidence that the missing requests hang, and they may do so on any fresh pod.
@@ -174,10 +189,20 @@ const chooseStepAfterControl = (rollout: Rollout, { recheck, control, metric }: 
 };
 
 /** Decides, once the canary has lost its weight, whether the old version must still start. */
-const startOrSkipControl = (rollout: Rollout, { recheck, control, metric }: ControlledMetric, now: Ms): Rollout => {
+const startOrSkipControl = (rollout: Rollout, running: ControlledMetric, now: Ms): Rollout => {
+  const { recheck, control, spec, metric } = running;
+  // A slow router may have delivered the trickle after all.
+  if (
+    control.symptom === 'silence' &&
+    countTrickleSuccesses(rollout, spec, metric, 0).successes >= MIN_TRICKLE_SUCCESSES
+  )
+    return restoreWeight(
+      withLastRecheck(rollout, { ...recheck, outcome: 'continued', control: { ...control, endedAt: now } }),
+      now,
+    );
   // The last scrape may show that the failures went on after the pods' first requests.
   const haveFailuresGoneOn = metric.podHistory !== undefined && findFailuresAtStart(metric) === null;
-  if (control.symptom !== 'first-failures' || !haveFailuresGoneOn) return deployControl(rollout, now);
+  if (control.symptom !== 'first-failures' || !haveFailuresGoneOn) return deployControl(rollout, running, now);
   const { control: _, ...withoutControl } = recheck;
   return hasDoubt(recheck)
     ? enterStageByName(withLastRecheck(rollout, withoutControl), 'recheck', now)

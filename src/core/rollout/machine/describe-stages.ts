@@ -14,6 +14,7 @@ import { findWaitDeadline } from './wait-deadline.ts';
 const toStageStart = (rollout: Rollout): StageStart => ({
   plan: rollout.plan,
   plannedStep: rollout.plan.steps[rollout.step],
+  heldMs: rollout.stage.heldMs,
   desiredTraffic: rollout.traffic.desired,
   verificationLevel: rollout.traffic.verificationLevel,
   hasHadTraffic: rollout.traffic.firstTrafficAt !== null,

@@ -9,7 +9,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { countUnscrapedCanaryPods, getNewestScrapeTime, getVersionUnderTest } from '../../analysis/samples.ts';
 import { computeMinStepDuration } from '../../analysis/timing.ts';
-import { assessFullLoad } from '../../analysis/verdicts.ts';
+import { assessFullLoad, hasFailureRatioRisen } from '../../analysis/verdicts.ts';
 import { MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import {
   describeMissingStableRequests,
@@ -45,14 +45,26 @@ export const describeMissingData = (rollout: Rollout): string | null =>
   describeMissingStableRequests(rollout);
 
 /** True if the requests at full load alone give evidence for some rate of errors or slowness above stable's. */
-const looksWorseAtFullLoad = ({ plan }: Rollout, { versionUnderTest, streams }: MetricState): boolean =>
-  versionUnderTest === 'canary' &&
-  streams
+const looksWorseAtFullLoad = (
+  { plan, record }: Rollout,
+  { name, versionUnderTest, streams, step }: MetricState,
+): boolean => {
+  if (versionUnderTest !== 'canary') return false;
+  // Incidents can raise stable's rate over the whole rollout so much that it hides a fault for some scrapes.
+  const { requests, failures } = record.steps.at(-1)?.metrics.find((metric) => metric.name === name) ?? {};
+  if (
+    requests &&
+    failures &&
+    hasFailureRatioRisen(step.canary, { requests: requests.canary, failures: failures.canary })
+  )
+    return true;
+  return streams
     .flatMap(({ evidence }) => evidence.starts)
     .some(
       ({ startStep, logRatios }) =>
         startStep === plan.steps.length && Math.max(...logRatios) >= Math.log(plan.analysis.holdOdds),
     );
+};
 
 /** True if a pod of the canary under test has not been scraped since a time, although other pods have. */
 const hasCanaryPodMissedScrapes = (rollout: Rollout, metric: MetricState, since: Ms): boolean =>
@@ -69,8 +81,8 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
   const dueAt = verifiedAt + finalHoldMs;
   const responses = assessFullLoad(rollout, metric, verifiedAt);
   // The first scrapes still hold requests of the last step, which make a fault look smaller than it is.
-  if (looksWorseAtFullLoad(rollout, metric) || responses === 'missing')
-    return (sampledAt ?? 0) >= verifiedAt + 2 * counterIntervalMs;
+  if (looksWorseAtFullLoad(rollout, metric)) return (sampledAt ?? 0) >= verifiedAt + 4 * counterIntervalMs;
+  if (responses === 'missing') return (sampledAt ?? 0) >= verifiedAt + 2 * counterIntervalMs;
   if ((sampledAt ?? 0) >= dueAt + counterIntervalMs) return !hasCanaryPodMissedScrapes(rollout, metric, verifiedAt);
   if (responses === 'unclear') return false;
   const subject = getVersionUnderTest(rollout);

@@ -33,6 +33,7 @@ import { computeMetricWeights } from '../../analysis/history.ts';
 import { computeMinStepDuration } from '../../analysis/timing.ts';
 import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/verdicts.ts';
 import { getLoadStageDurationMs } from './phases/load.ts';
+import { planTrickle } from './plan-trickle.ts';
 
 /** The facts that pre-flight gathered before the first write, from which the plan is built. */
 export interface PlanInputs {
@@ -142,7 +143,8 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
   if (timeoutFinding !== null) return problem(timeoutFinding);
   checkFixedCanarySize(plan, report);
   checkScrapeInterval(inputs, report);
-  return ok({ plan, findings });
+  const trickle = spec.analysis.skipsTrickle ? null : planTrickle(plan);
+  return ok({ plan: trickle === null ? plan : { ...plan, trickle }, findings });
 };
 
 /**
@@ -174,7 +176,7 @@ const checkStableHasTrafficToCompare = (
     const message = `Metric ${relativeMetric.name} has a threshold relative to stable, but stable gets no traffic at 100%`;
     const advice = hasBaseline
       ? 'Use an absolute threshold (`min` or `max`)'
-      : 'Keep the weights below 100, or use `max`';
+      : 'Keep the weights below 100 and remove `keep-stable`, or use `max`';
     return createFinding('weights-without-baseline', { where: 'weights', message, advice });
   }
   const countedMetric = metrics.find((metric) => findQueryGate(metric) === null && !metric.dryRun);

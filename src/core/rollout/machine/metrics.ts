@@ -1,5 +1,4 @@
 import type { SickPod } from '../../../base/model/evidence.ts';
-import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
 import { isComparedWithStable, type MetricSpec } from '../../../base/model/metric-spec.ts';
@@ -15,7 +14,6 @@ import { findControlBeforePods } from '../../analysis/control.ts';
 import { POD_NAME_PATTERN } from '../../analysis/figures.ts';
 import { expireBaselines } from '../../analysis/recheck.ts';
 import {
-  countObservedCanaryPods,
   excludeEarlierCanarySamples,
   getVersionUnderTest,
   isRelativeTotal,
@@ -32,21 +30,7 @@ import {
   withoutOtherVersionPods,
 } from '../../analysis/samples.ts';
 import { getDirectScrapeInterval } from '../../analysis/timing.ts';
-import {
-  analyseMatchStep,
-  analyseMetrics,
-  analyseRecognisedQuery,
-  applyFurtherChecks,
-  applyHistoryTest,
-  applyUncountedErrors,
-  buildMetricInput,
-  countAnalysedSteps,
-  getEvidenceStepIndex,
-  getMetricCalibration,
-  isBaselineStep,
-  type MetricInput,
-  withBaselineVerdict,
-} from '../../analysis/verdicts.ts';
+import { getMetricCalibration, withMetricVerdicts } from '../../analysis/verdicts.ts';
 import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
 import { isAwaitingQueryScope, recordQueryScopes, recordScopePoll } from './query-scope.ts';
 
@@ -104,9 +88,7 @@ export const recordMetricSamples = (
   const podsWithDecreasedCounters = results.flatMap(({ podsWithCounterDrop }) => podsWithCounterDrop);
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
   if (!isWithdrawingCanary(rollout)) updatedRollout = expireBaselines(updatedRollout);
-  const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
-    recordDryRunFailure(updatedRollout, metric, now),
-  );
+  const metrics = withMetricVerdicts(updatedRollout).map((metric) => recordDryRunFailure(updatedRollout, metric, now));
   return withMeasuredServiceProfile(
     withSickPodWarnings(withLargeFailureBurstWarnings(updateRollout(updatedRollout, { analysis: { metrics } }))),
   );
@@ -275,45 +257,6 @@ const isWeightRecentlySet = ({ record }: Rollout, now: Ms): boolean =>
 /** Returns the longest delay that a rate-limited metrics provider requested in these samples, or 0. */
 const getRetryAfterMs = (samples: readonly Sample[]): Ms =>
   Math.max(0, ...samples.map((sample) => (sample.kind === 'error' ? (sample.retryAfterMs ?? 0) : 0)));
-
-/** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
-const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
-  const { plan, step } = rollout;
-  const { metrics, stepExtensionMs } = rollout.analysis;
-  const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
-    plan.metrics.find(({ name }) => name === state.name);
-  if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
-  if (isCountingMatchStep(rollout)) return metrics.map((state) => analyseMatchStep(findMetricSpec(state), state));
-  if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
-  const versionUnderTest = getVersionUnderTest(rollout);
-  const inputs: MetricInput[] = [];
-  for (const state of metrics) {
-    const spec = findMetricSpec(state);
-    if (spec === undefined || spec.kind === 'measured' || state.versionUnderTest !== versionUnderTest) continue;
-    if (spec.gate === undefined) inputs.push(buildMetricInput(rollout, spec, state));
-  }
-  const context = {
-    analysis: plan.analysis,
-    versionUnderTest,
-    stepCount: countAnalysedSteps(rollout, versionUnderTest),
-    step: getEvidenceStepIndex(rollout, versionUnderTest),
-    hasReachedMaxHold: stepExtensionMs >= plan.timings.noDataTimeoutMs,
-    fullLoadStep: plan.steps.length,
-    isLastStep: step === plan.steps.length - 1,
-    canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
-  };
-  const verdicts = analyseMetrics(inputs, context);
-  const byName = new Map(inputs.map(({ spec }, index) => [spec.name, verdicts[index]]));
-  return metrics.map((metric) => {
-    const spec = findMetricSpec(metric);
-    if (spec === undefined || spec.kind === 'measured' || metric.versionUnderTest !== versionUnderTest) return metric;
-    if (spec.gate !== undefined)
-      return { ...metric, verdict: analyseRecognisedQuery(rollout, spec, spec.gate, metric, context) };
-    const verdict = byName.get(metric.name) ?? metric.verdict;
-    const withErrors = applyUncountedErrors(rollout, spec, metric, applyHistoryTest(rollout, spec, metric, verdict));
-    return { ...metric, verdict: applyFurtherChecks(rollout, spec, metric, withErrors) };
-  });
-};
 
 /** Records the first time that a dry-run metric would have rolled the release back. */
 const recordDryRunFailure = (rollout: Rollout, metric: MetricState, now: Ms): MetricState => {

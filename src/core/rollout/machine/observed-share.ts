@@ -2,6 +2,7 @@
 
 import { hasMatchStep, isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { isCountingResponses } from '../../../base/model/metric-spec.ts';
 import { isMetricInUse, selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import type { Reason } from '../../../base/model/reason.ts';
@@ -11,7 +12,6 @@ import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatCount, formatWeight } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../base/util/units.ts';
 import { computeMeasuredShare, computeScrapedPodShare } from '../../analysis/samples.ts';
-import type { EvidenceSpec } from '../../analysis/verdicts.ts';
 
 /**
  * The fewest requests that are enough to reveal a serious fault in a version. If this many were expected and none

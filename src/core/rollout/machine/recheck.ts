@@ -1,11 +1,18 @@
 // Starts and ends a recheck, in which the canary's weight is 0 to see whether a symptom follows the weight.
 
 import type { Reason } from '../../../base/model/reason.ts';
-import { type Doubt, isControlDeployed, MAX_OVERLOAD_RETURN_MS, type Recheck } from '../../../base/model/recheck.ts';
-import type { Rollout } from '../../../base/model/rollout.ts';
+import {
+  type Doubt,
+  isControlDeployed,
+  isRecheckAtFullLoad,
+  MAX_OVERLOAD_RETURN_MS,
+  type Recheck,
+} from '../../../base/model/recheck.ts';
+import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { getMsUntilTimeout } from '../../../base/model/timeout.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { canRecheck, hasStableRecoveredToo } from '../../analysis/recheck.ts';
@@ -51,33 +58,55 @@ export const findBlockedRecheckReason = ({ stage, analysis }: Rollout): Reason |
 };
 
 /**
- * True if the recheck shows that the new version is the cause. If both versions were degraded, an incident may have
- * ended by chance. The service must then get worse with the weight, and recover without it, a second time.
+ * True if the recheck shows that the new version is the cause. If both versions were degraded, or the canary had all
+ * traffic, an incident may have ended by chance. The same metric must then fail with the weight, and recover without
+ * it, a second time.
  */
-const isNewVersionAtFault = ({ plan }: Rollout, recheck: Recheck, previous: Recheck | undefined): boolean => {
-  if (recheck.outcome === 'stopped') return true;
-  if (recheck.outcome !== 'recovered' || previous?.outcome !== 'recovered') return false;
-  return recheck.startedAt - (previous.restoredAt ?? 0) <= MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterIntervalMs;
+const isNewVersionAtFault = ({ plan, record }: Rollout, recheck: Recheck, earlier: readonly Recheck[]): boolean => {
+  if (recheck.outcome !== 'recovered') return recheck.outcome === 'stopped';
+  const { metric } = recheck.rollbackReason;
+  const previous = earlier.findLast(({ rollbackReason }) => rollbackReason.metric === metric);
+  const returnedAfterMs = recheck.startedAt - (earlier.at(-1)?.restoredAt ?? 0);
+  if (previous?.outcome !== 'recovered') return false;
+  // A fault that needed minutes of full load needs them again.
+  const step = record.steps.at(-1);
+  const firstTookMs = step?.weight === ALL_TRAFFIC ? Math.max(0, previous.startedAt - step.startedAt) : 0;
+  return returnedAfterMs <= firstTookMs + MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterIntervalMs;
+};
+
+/** Returns how long a watch at 100% goes on after a recheck. The problem gets more time to return than it first took. */
+const getRemainingWatchMs = (rollout: Rollout, { heldMs, intervalMs }: StepRecord, now: Ms): Ms => {
+  const minMs = Math.max(intervalMs - heldMs, MAX_OVERLOAD_RETURN_MS);
+  // The other half of the spare time is left for the promotion, so that `timeout` does not end a good release.
+  const spareMs = getMsUntilTimeout(rollout, now) - minMs;
+  return Math.max(minMs, Math.min(heldMs + MAX_OVERLOAD_RETURN_MS, minMs + spareMs / 2));
 };
 
 /** Returns the rollout at the start of the last step that had its weight, even if the next was about to begin. */
-const restartLatestStep = (rollout: Rollout): Rollout => {
+const restartLatestStep = (rollout: Rollout, now: Ms): Rollout => {
   const step = rollout.record.steps.length - 1;
+  const getHeldMs = (record: StepRecord): Ms =>
+    record.weight === ALL_TRAFFIC
+      ? Math.max(0, Math.round(record.intervalMs - getRemainingWatchMs(rollout, record, now)))
+      : 0;
   const steps = rollout.record.steps.map((record, index) =>
-    index === step ? { ...record, heldMs: 0, endedAt: null, verdict: 'running' as const } : record,
+    index === step ? { ...record, heldMs: getHeldMs(record), endedAt: null, verdict: 'running' as const } : record,
   );
   return updateRollout(rollout, { step, record: { steps } });
 };
 
-const describeConfirmedFinding = ({ outcome, rollbackReason }: Recheck): string =>
-  outcome === 'recovered'
-    ? `${rollbackReason.text}. The service recovered both times that the weight was set to 0, so the new version probably overloads a shared dependency`
-    : `${rollbackReason.text}. A recheck at weight 0 found no other cause`;
+const describeConfirmedFinding = ({ outcome, doubt, rollbackReason: { text } }: Recheck): string => {
+  if (outcome !== 'recovered') return `${text}. A recheck at weight 0 found no other cause`;
+  const cause = doubt.signal === 'overload' ? 'probably overloads' : 'fails at full load, or overloads';
+  return `${text}. The service recovered both times that the weight was set to 0, so the new version ${cause} a shared dependency`;
+};
 
 const describeDismissedFinding = ({ outcome, rollbackReason }: Recheck): string =>
   outcome === 'continued'
     ? `The rollout went on, because this problem continued at weight 0. Its likely cause is a client, a change in traffic or an outside incident. ${rollbackReason.text}`
     : `The service recovered at weight 0, and the weight was restored to see whether this problem returns. ${rollbackReason.text}`;
+
+const NO_OPEN_READINGS = { openReadings: [], uncoveredReadings: [], settled: null } as const;
 
 /** Restores the weight and starts the step again if the recheck dismissed its finding. Otherwise rolls back. */
 export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
@@ -89,7 +118,7 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
     const text = `${recheck.rollbackReason.text}. A recheck at weight 0 got no data, so another cause is possible`;
     return rollBackOrHalt(finished, { ...recheck.rollbackReason, text }, now);
   }
-  if (isNewVersionAtFault(rollout, recheck, earlierRechecks.at(-1))) {
+  if (isNewVersionAtFault(rollout, recheck, earlierRechecks)) {
     const reason = { ...recheck.rollbackReason, text: describeConfirmedFinding(recheck) };
     const areVersionsMixed =
       !hasStickySessions(rollout.plan.target) &&
@@ -98,13 +127,15 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   }
 
   // At full load, the problem counted against the canary alone. Only new evidence can show that it has returned.
-  const isEvidenceStale = recheck.outcome === 'recovered' && rollout.phase === 'promoting';
+  const isEvidenceStale = recheck.outcome === 'recovered' && isRecheckAtFullLoad(rollout);
   const metrics = isEvidenceStale
     ? rollout.analysis.metrics.map((metric) => ({
         ...withoutEvidence(metric),
         podAges: metric.podAges,
         podHistory: metric.podHistory,
         traffic: metric.traffic,
+        // Without their last scrapes, the pods would look overdue.
+        recentScrapes: metric.recentScrapes && { ...metric.recentScrapes, ...NO_OPEN_READINGS },
       }))
     : rollout.analysis.metrics;
   const warnings = [...rollout.record.warnings, describeDismissedFinding(recheck)];
@@ -119,5 +150,5 @@ export const restoreWeight = (rollout: Rollout, now: Ms): Rollout => {
   }));
   const restarted = updateRollout(rollout, { analysis: { metrics } });
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);
-  return enterStageByName(restartLatestStep(restarted), isSplitByRouter(rollout) ? 'scale' : 'shift', now);
+  return enterStageByName(restartLatestStep(restarted, now), isSplitByRouter(rollout) ? 'scale' : 'shift', now);
 };

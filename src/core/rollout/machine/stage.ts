@@ -1,6 +1,7 @@
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { Effect, Phase, Rollout, Stage, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag, type StageName } from '../../../base/model/stages.ts';
+import { isStepInTrickle } from '../../../base/model/trickle.ts';
 import { updateMetrics, updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
@@ -9,6 +10,7 @@ import {
   listAnalysedBounds,
   NO_COMPARISON_STATE,
   resetMetricForNewStep,
+  withoutTrickleFailures,
 } from '../../analysis/samples.ts';
 import { shouldReadDrainCounters } from './drain-counters.ts';
 import { preparingStages } from './phases/preparing.ts';
@@ -73,7 +75,7 @@ export const enterStage = (rollout: Rollout, definition: StageDefinition, now: M
     // A resumed step continues where its clock stopped, and keeps its counts.
     stage: hasStageFlag(definition, 'holdsStep') ? { ...stage, heldMs: runningRecord?.heldMs ?? 0 } : stage,
     traffic: { desired: desiredTraffic },
-    analysis: { metrics: resetsMetrics ? resetMetricsForNewWeight(rollout, now) : rollout.analysis.metrics },
+    analysis: { metrics: resetsMetrics ? resetMetricsForNewWeight(rollout, now) : keepMetrics(rollout, definition) },
     effects: {
       revision: rollout.effects.revision + 1,
       // A poll that started before this stage is dropped, because its result would be stale and it would delay the next
@@ -89,6 +91,15 @@ export const enterStage = (rollout: Rollout, definition: StageDefinition, now: M
       steps: [...updatedRollout.record.steps, createStepRecord(updatedRollout, Math.max(0, updatedRollout.step), now)],
     },
   });
+};
+
+const keepMetrics = ({ plan, record, analysis }: Rollout, next: StageDefinition): Rollout['analysis']['metrics'] => {
+  if (next.name !== 'shift' || !isStepInTrickle(record.steps.at(-1))) return analysis.metrics;
+  const countsErrors = (name: string): boolean =>
+    plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted');
+  return analysis.metrics.map((metric) =>
+    countsErrors(metric.name) && metric.total.canary.failures > 0 ? withoutTrickleFailures(metric) : metric,
+  );
 };
 
 const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['analysis']['metrics'] => {
@@ -124,6 +135,7 @@ export const createStepRecord = ({ plan }: Rollout, index: number, startedAt: Ms
   intervalMs: plan.steps[index]?.intervalMs ?? 0,
   startedAt,
   verifiedAt: null,
+  ...(index === 0 && plan.trickle && { trickle: { weight: plan.trickle.weight, endedAt: null } }),
   endedAt: null,
   heldMs: 0,
   verification: null,

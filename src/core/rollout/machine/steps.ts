@@ -16,6 +16,7 @@ import {
   getMsPerHistogramUnit,
   hasOnlyMeanLatency,
 } from '../../analysis/figures.ts';
+import { getLastRecheckEnd } from '../../analysis/recheck.ts';
 import {
   addRequestCounts,
   computeFailureRatio,
@@ -47,6 +48,7 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
   const updatedRecord: StepRecord = {
     ...record,
     heldMs: hasStageFlag(rollout.stage, 'holdsStep') ? rollout.stage.heldMs : record.heldMs,
+    ...recordTrickle(rollout, record, now),
     verification: isSeenInMetrics ? 'V3' : getStepVerificationLevel(rollout, record),
     // A job that takes over may roll back with the step still open. The rollback's weight is not the step's.
     ...(rollout.phase !== 'rolling-back' && {
@@ -63,6 +65,15 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
     ],
   };
   return updateRollout(rollout, { record: { steps: [...rollout.record.steps.slice(0, -1), updatedRecord] } });
+};
+
+/** The trickle's time counts towards its step. The step's own weight still gets at least half of the interval. */
+const recordTrickle = (rollout: Rollout, record: StepRecord, now: Ms): Partial<StepRecord> => {
+  const { name, verifiedAt } = rollout.stage;
+  if (record.trickle?.endedAt !== null) return {};
+  if (name === 'shift') return { trickle: { ...record.trickle, endedAt: verifiedAt } };
+  const elapsedMs = now - Math.max(record.startedAt, getLastRecheckEnd(rollout));
+  return name === 'trickle' ? { heldMs: Math.max(0, Math.min(record.intervalMs / 2, elapsedMs)) } : {};
 };
 
 /**

@@ -11,6 +11,7 @@ import {
 } from '../../../base/model/pod-diagnostics.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { getReachedStepWeight } from '../../../base/model/trickle.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import { countUnsharedLogErrors, groupCanaryLogErrors } from '../../analysis/logs.ts';
 import { canCompareLogsAtWeight } from '../machine/logs.ts';
@@ -81,7 +82,8 @@ export const readPodDiagnostics = async (
   // Stable's logs are read only if the canary logged errors that must be compared with them.
   const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
   const logErrors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readLogs('stable')) : [];
-  return { lastStepWeight: rollout.record.steps.at(-1)?.weight ?? 0, resourceUsage: { stable, canary }, logErrors };
+  const lastStepWeight = rollout.record.steps.map(getReachedStepWeight).at(-1) ?? 0;
+  return { lastStepWeight, resourceUsage: { stable, canary }, logErrors };
 };
 
 /** Counts the errors that only one version logs. Returns null if the logs of a version cannot be read. */

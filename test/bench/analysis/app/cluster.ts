@@ -58,6 +58,7 @@ export const createSimulatedCluster = (scenario: Scenario, seed: number) => {
     pass,
     source: createInProcessMetricsProvider(samples, () => state.now),
     readyPods: (): number => listReadyPods(state.canary).length,
+    listCanaryPods: (): readonly string[] => state.canary.map(({ name }) => name),
     scale: (pods: number): void => {
       while (state.canary.length < pods) state.canary.push(startPod('checkout-canary', true));
     },

@@ -9,7 +9,7 @@ import { STICKY_BOT } from '../../../sandbox/app/scenarios.ts';
 import { runAnalysedRelease } from './release.ts';
 
 const EXPORTERS: readonly Exporter[] = ['pods', 'express', 'traefik', 'istio'];
-const REQUEST_RATES = [5, 20, 50];
+const REQUEST_RATES = [5, 10, 20, 50, 200];
 
 /** Adds a sticky bot whose start time within the rollout depends on the seed. */
 const buildStickyBotScenario = (seed: number): Pick<Scenario, 'client'> => ({
@@ -60,10 +60,10 @@ const runTasksInWorker = (tasks: readonly ReleaseTask[]): Promise<readonly Relea
  * Runs `runs` A/A releases for each traffic pattern and exporter, each with its own seed. Returns the rollbacks as a
  * Markdown table.
  */
-export const measureFalsePositives = async (runs: number): Promise<string> => {
+export const measureFalsePositives = async (runs: number, firstSeed: number): Promise<string> => {
   const tasks = Object.keys(TRAFFIC_PATTERNS)
     .flatMap((world) => EXPORTERS.flatMap((exporter) => Array.from({ length: runs }, () => ({ world, exporter }))))
-    .map((task, index): ReleaseTask => ({ ...task, seed: index + 1 }));
+    .map((task, index): ReleaseTask => ({ ...task, seed: firstSeed + index }));
   const threads = availableParallelism();
   const batches = Array.from({ length: threads }, (_, part) => tasks.filter((_, index) => index % threads === part));
   const falsePositives = (await Promise.all(batches.map(runTasksInWorker)))

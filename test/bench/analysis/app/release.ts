@@ -8,9 +8,11 @@ import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { hasStageFlag } from '../../../../src/base/model/stages.ts';
 import { getCookieGeneration } from '../../../../src/base/model/sticky-round.ts';
 import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
+import { needsTrickle } from '../../../../src/base/model/trickle.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
 import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
+import { isTrickleOver } from '../../../../src/core/analysis/verdicts.ts';
 import {
   advanceControl,
   startControlOrRecheck,
@@ -70,16 +72,26 @@ const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observa
     hasDesiredTraffic: true,
   },
   ...{ verification: null, progress: null, isRouteRestored: false },
-  ...{ stable: buildReadyVersionStatus(plan.stableReplicas), canary: buildReadyVersionStatus(cluster.readyPods()) },
+  stable: buildReadyVersionStatus(plan.stableReplicas),
+  canary: {
+    ...buildReadyVersionStatus(cluster.readyPods()),
+    // The names tell a pod that a control has replaced from one whose scrapes fail.
+    restartFingerprints: Object.fromEntries(cluster.listCanaryPods().map((name) => [name, ''])),
+  },
 });
 
-const enterBakeStage = (rollout: Rollout, step: number, now: number): Rollout => {
+/** The simulated router applies a weight at once. */
+const enterVerifiedStage = (before: Rollout, name: 'start-trickle' | 'shift', now: number): Rollout => {
+  const rollout = enterStageByName(before, name, now);
+  return updateStepRecord({ ...rollout, stage: { ...rollout.stage, verifiedAt: now } }, now);
+};
+
+const enterStep = (rollout: Rollout, step: number, now: number): Rollout => {
   const traffic = { ...rollout.traffic, firstTrafficAt: rollout.traffic.firstTrafficAt ?? now };
-  return enterStageByName(
-    enterStageByName({ ...rollout, phase: 'progressing', step, traffic }, 'shift', now),
-    'bake',
-    now,
-  );
+  const started: Rollout = { ...rollout, phase: 'progressing', step, traffic };
+  const [shift, hold] = needsTrickle(started) ? (['start-trickle', 'trickle'] as const) : (['shift', 'bake'] as const);
+  const shifted = enterVerifiedStage(started, shift, now);
+  return enterStageByName(shifted, hold, now);
 };
 
 const enterFullLoadStage = (rollout: Rollout, now: number): Rollout =>
@@ -160,13 +172,17 @@ const analyseWeight = async (
   const pods = step?.canaryReplicas ?? plan.stableReplicas;
   cluster.scale(pods);
   while (cluster.readyPods() < pods) cluster.pass(TICK_MS);
-  state.weight = step?.weight ?? ALL_TRAFFIC;
+
   if (plan.target.sticky !== undefined) state.stickyRound = getCookieGeneration(before);
-  let rollout = step === undefined ? enterFullLoadStage(before, state.now) : enterBakeStage(before, index, state.now);
-  const isWaiting = (): boolean =>
-    step === undefined
-      ? describeWaitForMetricsAtWeight(rollout, state.now) !== null || hasSuspectMetric(rollout)
-      : rollout.stage.heldMs < intervalMs || listReasonsStepMustWait(rollout).length > 0;
+  let rollout = step === undefined ? enterFullLoadStage(before, state.now) : enterStep(before, index, state.now);
+  state.weight = rollout.traffic.desired.canary;
+  const isTrickle = rollout.stage.name === 'trickle';
+  const isWaiting = (): boolean => {
+    if (isTrickle) return !isTrickleOver(rollout);
+    if (step === undefined)
+      return describeWaitForMetricsAtWeight(rollout, state.now) !== null || hasSuspectMetric(rollout);
+    return rollout.stage.heldMs < intervalMs || listReasonsStepMustWait(rollout).length > 0;
+  };
   while (isWaiting()) {
     cluster.pass(POLL_MS);
     rollout = await pollMetricsOnce(rollout, scenario, cluster, intervalMs);
@@ -177,10 +193,12 @@ const analyseWeight = async (
       rollout = await runRecheck(rechecking, scenario, cluster, intervalMs);
       return rollout.reason === null ? analyseWeight(rollout, scenario, cluster, index) : rollout;
     }
-    if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !hasSuspectMetric(rollout))
+    if (!isTrickle && rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !hasSuspectMetric(rollout))
       cluster.scale(plan.steps[index + 1]?.canaryReplicas ?? plan.stableReplicas);
   }
-  return updateStepRecord(rollout, state.now, 'passed');
+  if (!isTrickle) return updateStepRecord(rollout, state.now, 'passed');
+  const shifted = enterVerifiedStage(rollout, 'shift', state.now);
+  return analyseWeight(shifted, scenario, cluster, index);
 };
 
 export const runAnalysedRelease = async (scenario: Scenario, seed: number): Promise<AnalysedReleaseResult> => {
@@ -188,7 +206,7 @@ export const runAnalysedRelease = async (scenario: Scenario, seed: number): Prom
   const earlier = earlierRelease && (await runAnalysedRelease({ ...service, ...earlierRelease }, seed + 1000));
   const cluster = createSimulatedCluster(scenario, seed);
   const { state } = cluster;
-  cluster.pass(HISTORY_MS + (seed % 60) * TICK_MS);
+  cluster.pass((scenario.historyMs ?? HISTORY_MS) + (seed % 60) * TICK_MS);
   const plan = await buildBenchPlan(scenario, cluster.source, state.now);
   let rollout = createInitialRollout(
     { ...plan, ...(earlier?.profile && { serviceProfile: earlier.profile }) },

@@ -169,9 +169,18 @@ blue-green along with steps:
     keep-stable: 1h
     steps: "- weight: 5"
 
-keep-stable without blue-green:
+keep-stable for a canary:
   inputs:
     keep-stable: 1h
+
+keep-stable for a canary without a router:
+  inputs:
+    keep-stable: 1h
+    route: replicas
+
+without a trickle:
+  inputs:
+    trickle: 'false'
 
 promote at the last step:
   inputs:

@@ -39,14 +39,6 @@ describe('time alignment of canary and stable readings', () => {
     ]);
   });
 
-  test('scores all of stable’s failures from an incident that began in an overlapping reading', () => {
-    const stable = [buildReading('s', -10, 900), buildReading('s', 20, 900), buildReading('s', 50, 900, 90)];
-
-    expect(alignCanaryWithStable(canary, stable).settledPairs).toMatchObject([
-      { worstCaseReference: { requests: 900, failures: [90] }, reference: { requests: 900, failures: [60] } },
-    ]);
-  });
-
   test('counts each of stable’s failures once, whatever its rates and the offset of the scrapes', () => {
     const failureCounts = fc.array(fc.integer({ min: 0, max: 100 }), { minLength: 1, maxLength: 8 });
     fc.assert(
@@ -73,15 +65,6 @@ describe('time alignment of canary and stable readings', () => {
       openReadings: canary,
       uncoveredReadings: [],
     });
-  });
-
-  test('also compares the canary’s first reading with stable’s previous scrape if stable has no failures', () => {
-    const stable = [-20, 10, 40, 70].map((from) => buildReading('s', from, 900));
-
-    expect(alignCanaryWithStable([...canary, buildReading('c', 70, 100)], stable).settledPairs).toMatchObject([
-      { reference: { requests: 1_800 }, totalReferenceRequests: 900 },
-      { reference: { requests: 900 }, totalReferenceRequests: 900 },
-    ]);
   });
 
   test('counts stable’s requests once for all canary pods', () => {

@@ -5,8 +5,8 @@ import {
   compareWithStableBaseline,
   withoutDuplicateScrapes,
 } from '../../../../src/core/analysis/comparison/baseline.ts';
-import { computeEvidenceScore } from '../../../../src/core/analysis/comparison/evidence.ts';
-import { createSequentialTestState, NO_REQUEST_COUNTS } from '../../../../src/core/analysis/counting/metric-state.ts';
+import { computeEvidenceScore, ZERO_COUNTS } from '../../../../src/core/analysis/comparison/evidence.ts';
+import { createSequentialTestState } from '../../../../src/core/analysis/counting/metric-state.ts';
 import { createRandomStream } from '../../../sandbox/random.ts';
 import { buildRouterTarget } from '../../adapters/routers/routes.ts';
 
@@ -58,12 +58,12 @@ describe("the test against stable's baseline", () => {
     const settings = { stepCount: 2, tolerance: 1.1, dispersion, ceiling: null, floor: null };
     let stream: EvidenceStream = {
       ...createSequentialTestState(null),
-      total: { stable: baseline, canary: NO_REQUEST_COUNTS },
+      total: { stable: baseline, canary: ZERO_COUNTS },
     };
     const scores = polls.map((subject) => {
       const evidence = compareWithStableBaseline(
         stream,
-        { step: 1, subject, reference: NO_REQUEST_COUNTS, referenceUpperLimit: null },
+        { step: 1, subject, reference: ZERO_COUNTS, referenceUpperLimit: null },
         settings,
       );
       stream = { ...stream, evidence };

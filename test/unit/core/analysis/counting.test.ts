@@ -106,7 +106,9 @@ describe('request counts of a version', () => {
       ],
     ]);
 
-    expect(counted?.failuresByPod).toEqual({ a: 10 });
+    expect(new Set(counted?.readings.flatMap(({ pod, failures }) => (failures[0] ? [pod] : [])))).toEqual(
+      new Set(['a']),
+    );
   });
 
   test.each(['__proto__', 'constructor', ''])('counts a pod named %j like any other', (name) => {
@@ -122,7 +124,7 @@ describe('request counts of a version', () => {
     ]);
 
     expect(sumAnalysedReadings(counted)).toEqual([{ requests: 10, failures: 10 }]);
-    expect(Object.entries(counted?.failuresByPod ?? {})).toEqual([[name, 10]]);
+    expect(new Set(counted?.readings.map(({ pod }) => pod))).toEqual(new Set([name]));
     expect(afterDecrease?.suspectedResets.map(({ pod }) => pod)).toEqual([name]);
     expect(afterPodPoll?.podsWithCounterDrop).toEqual([name]);
     expect(Object.keys(Object.prototype)).toEqual([]);
@@ -323,7 +325,7 @@ describe('counting of latency histograms', () => {
       { requests: 100, failures: 20 },
       { requests: 100, failures: 1 },
     ]);
-    expect([counted?.stepCounts, counted?.failuresByPod]).toEqual([{ requests: 100, failures: 20 }, {}]);
+    expect(counted?.stepCounts).toEqual({ requests: 100, failures: 20 });
   });
 
   test('counts nothing, and does not throw, for a histogram without bounds', () => {

@@ -6,6 +6,8 @@ import { checkResponsesAtFullLoad } from '../../../../src/core/analysis/comparis
 import { enterStageByName } from '../../../../src/core/rollout/machine/stage.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 
+import { COUNTED_ERROR_METRIC } from '../rollout/stable-history.ts';
+
 const FULL_LOAD_AT = 600_000;
 
 const findCause = (sessions: object, canary: object[], stable: object[] = []) => {
@@ -26,7 +28,7 @@ const findCause = (sessions: object, canary: object[], stable: object[] = []) =>
     traffic: { countsByStep: [{ step: 0, ms: 60_000, canary: 1_500, stable: 4_500 }] },
     recentScrapes: { readings: { canary, stable } },
   } as unknown as MetricState;
-  return checkResponsesAtFullLoad(rollout, metric)?.cause;
+  return checkResponsesAtFullLoad(rollout, { ...COUNTED_ERROR_METRIC, countedWork: 'requests' }, metric)?.cause;
 };
 
 const scrape = (pod: string, fromSecond: number, toSecond: number, requests: number) => ({

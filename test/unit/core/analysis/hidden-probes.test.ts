@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import type { EvidenceSpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
-import type { EvidenceSpec } from '../../../../src/core/analysis/comparison/scored-metric.ts';
 import { inferHiddenProbes } from '../../../../src/core/analysis/service/hidden-probes.ts';
 import { detectWhetherScrapesAreCounted } from '../../../../src/core/analysis/service/user-history.ts';
 import { withCountedScrapes, withProvenProbes } from '../../../../src/preflight/metrics/preset-signals.ts';

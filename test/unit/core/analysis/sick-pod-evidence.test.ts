@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
+import type { EvidenceSpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { recordSickPod } from '../../../../src/core/analysis/comparison/sick-pod.ts';
-import type { EvidenceSpec } from '../../../../src/core/analysis/comparison/verdict.ts';
 import {
   countAllRequests,
   countSymptom,

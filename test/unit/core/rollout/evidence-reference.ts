@@ -60,7 +60,7 @@ const computeOneSampleLogRatio = (
 };
 
 const computeTwoSampleLogRatio = (tick: EvidenceObservation, ratio: number, d: number): number => {
-  const { subject, reference, referenceUpperLimit } = tick;
+  const { subject, reference, referenceUpperLimit = null } = tick;
   if (referenceUpperLimit !== null) return computeOneSampleLogRatio(tick, subject, d * referenceUpperLimit, ratio);
   if (subject.requests === 0 || reference.requests === 0) return 0;
   return (

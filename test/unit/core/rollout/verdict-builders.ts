@@ -1,17 +1,15 @@
 import type { EvidenceStream, RequestCounts } from '../../../../src/base/model/evidence.ts';
 import type { MetricVerdict } from '../../../../src/base/model/metric.ts';
-import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
+import type { EvidenceSpec, LatencySpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
 import { getOtherVersion } from '../../../../src/base/util/units.ts';
 import { markStepStartInTotals } from '../../../../src/core/analysis/comparison/counted-requests.ts';
 import { addRequestCounts, updateEvidence } from '../../../../src/core/analysis/comparison/evidence.ts';
+import type { AnalysisContext, MetricInput } from '../../../../src/core/analysis/comparison/scored-metric.ts';
 import {
-  type AnalysisContext,
   analyseMetrics,
   buildEvidenceSettings,
-  type EvidenceSpec,
   getMetricCalibration,
-  type MetricInput,
 } from '../../../../src/core/analysis/comparison/verdict.ts';
 import { createSequentialTestState } from '../../../../src/core/analysis/counting/metric-state.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';

@@ -1,29 +1,27 @@
 // The stages of a control: the canary loses its traffic, fresh pods of the old version take its place at the same
 // weight, and then new canary pods return. machine/control.ts moves from one to the next.
 
-import type { MetricState } from '../../../../base/model/metric.ts';
-import { type Control, findRunningControl, type Recheck } from '../../../../base/model/recheck.ts';
+import { findRunningControl, type Recheck } from '../../../../base/model/recheck.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import { isSplitByRouter } from '../../../../base/model/serving.ts';
-import { formatCount } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
-import { CONTROL_TESTS, countRequestsOfOldestPod } from '../../../analysis/control.ts';
+import { CONTROL_TESTS, type RunningControl } from '../../../analysis/control.ts';
 import { MAX_RECHECK_MS } from '../../../analysis/recheck.ts';
 import { buildDesiredTraffic, defineStage, type StageDefinition } from './stage-definition.ts';
 import { describeWeightWait, describeWriteOrWorkloadWait, findFreshObservation } from './waits.ts';
 
 /** The running control, with the metric whose finding it tests. */
-export interface ControlledMetric {
+export interface ControlledMetric extends RunningControl {
   readonly recheck: Recheck;
-  readonly control: Control;
-  readonly metric: MetricState;
 }
 
 export const findControlledMetric = (rollout: Rollout): ControlledMetric | null => {
   const recheck = rollout.analysis.rechecks?.at(-1);
   const control = findRunningControl(rollout.analysis);
   const metric = rollout.analysis.metrics.find(({ name }) => name === recheck?.rollbackReason.metric);
-  return recheck === undefined || control === null || metric === undefined ? null : { recheck, control, metric };
+  const spec = rollout.plan.metrics.find(({ name }) => name === metric?.name);
+  if (spec === undefined || spec.kind === 'measured') return null;
+  return recheck === undefined || control === null || metric === undefined ? null : { recheck, control, spec, metric };
 };
 
 /** If the control could not run, the canary gets its template back unchanged, so that its pods can stay. */
@@ -65,22 +63,8 @@ const describeControlWait = (rollout: Rollout, now: Ms): string | null => {
   const isOver =
     running === null ||
     now - verifiedAt >= getMaxControlMs(rollout.plan) ||
-    CONTROL_TESTS[running.control.symptom].measureControl(running.control, running.metric, verifiedAt)?.isComplete;
+    CONTROL_TESTS[running.control.symptom].measureControl(rollout, running)?.isComplete;
   return isOver ? null : 'the metrics of the old version';
-};
-
-/**
- * A slowdown may come with a pod's age, as from a leak. If a control has not explained it, the step that is repeated
- * lasts until the new pods are as old as the first ones were.
- */
-export const describeYoungPodsWait = (rollout: Rollout, now: Ms): string | null => {
-  const { control, outcome } = rollout.analysis.rechecks?.at(-1) ?? {};
-  if (control?.symptom !== 'slowness' || outcome !== 'stopped' || control.endedAt === undefined) return null;
-  const { oldestPodRequests = 0, endedAt } = control;
-  const mayWait = now - endedAt < rollout.stage.heldMs + rollout.plan.timings.noDataTimeoutMs;
-  return mayWait && countRequestsOfOldestPod(rollout) < oldestPodRequests
-    ? `a new pod to serve ${formatCount(oldestPodRequests)} requests, as before the control`
-    : null;
 };
 
 const getWeightTimeoutMs = ({ capabilities, timings }: Rollout['plan']): Ms =>

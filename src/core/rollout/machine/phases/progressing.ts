@@ -12,7 +12,7 @@ import {
   listReasonsStepMustWait,
   wasCanaryAnalysed,
 } from '../step-gate.ts';
-import { controlStages, describeYoungPodsWait } from './control.ts';
+import { controlStages } from './control.ts';
 import { disruptionStage } from './disruption.ts';
 import { getFullCanarySize } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
@@ -20,6 +20,7 @@ import { endMatchStage } from './match.ts';
 import { recheckStage } from './recheck.ts';
 import { smokeStage } from './smoke.ts';
 import { buildDesiredTraffic, defineStage, hasCanaryAutoscaler, type StageDefinition } from './stage-definition.ts';
+import { trickleStages } from './trickle.ts';
 import { describeCanaryPodsWait, describeWeightWait, describeWriteWait } from './waits.ts';
 import { describePendingWorkflowCheck } from './workflows.ts';
 
@@ -107,7 +108,6 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
   if (rollout.stage.heldMs < getCurrentPlannedStep(rollout).intervalMs) return 'the step interval';
   const why =
     listReasonsStepMustWait(rollout)[0]?.why ??
-    describeYoungPodsWait(rollout, now) ??
     describePendingWorkflowCheck(rollout) ??
     describeLoadTestWait(rollout, rollout.stage.countedUntil, now);
   if (why !== null) return why;
@@ -132,6 +132,7 @@ export const progressingStages: readonly StageDefinition[] = [
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   endMatchStage,
+  ...trickleStages,
   defineStage('shift', 'weight-not-confirmed', {
     desiredTraffic: (rollout) =>
       buildDesiredTraffic(rollout, getCurrentPlannedStep(rollout).weight, getCurrentPlannedStep(rollout).mirror),

@@ -5,7 +5,7 @@ import type { CountedSpec } from '../../../../../src/base/model/metric-spec.ts';
 import type { Calibration } from '../../../../../src/base/model/plan.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
-import { estimateCostOfFullyBrokenCanary } from '../../../../../src/core/analysis/forecast/forecast.ts';
+import { estimateCostOfFullyBrokenCanary } from '../../../../../src/core/analysis/forecast/power.ts';
 import { chooseCaseCount } from '../../../../case-sampling.ts';
 import {
   buildRolloutAtFirstWeight,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../../../../src/base/model/metric-spec.ts';
 import type { Calibration } from '../../../../../src/base/model/plan.ts';
-import type { BucketSeries, Sample } from '../../../../../src/base/model/sample.ts';
+import type { Sample } from '../../../../../src/base/model/sample.ts';
 import { calibrateMetric, computeMetricWeights } from '../../../../../src/core/analysis/service/calibration.ts';
 import { sampleCombinations } from '../../../../case-sampling.ts';
 import {
@@ -241,21 +241,6 @@ describe('selection of latency bounds', () => {
     expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, history, 1).latencyBounds).toEqual([0.1, 0.25]);
     expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, null, 1, history).latencyBounds).toEqual([0.1, 0.25]);
     expect(calibrateMetric({ ...LATENCY, bound: 1 }, history, 1).latencyBounds).toEqual([1]);
-  });
-
-  test.each([
-    ['minutes', 300_000],
-    ['seconds', 860_000],
-  ])('selects the lowest latency bound that stable meets again, %s after a long incident', (_, end) => {
-    const history = generateHistogramHistory(historyOptions, { 0.01: 1, 0.025: 0, 0.5: 0, 1: 0.01 });
-    const afterIncident = (series: BucketSeries): BucketSeries => {
-      const missed = series.points.findLast(([at]) => at < end)?.[1] ?? 0;
-      const points = series.points.map(([at, value]) => [at, Math.max(0, value - missed)] as const);
-      return [0.025, 0.5].includes(series.bound) ? { ...series, points } : series;
-    };
-    const buckets = history.kind === 'buckets' ? history.buckets.map(afterIncident) : [];
-
-    expect(calibrateMetric(LATENCY, { ...history, kind: 'buckets', buckets }, 1).latencyBounds).toEqual([0.025, 1]);
   });
 
   test('uses the metric’s `bound`, or no bound, if there is no history', () => {

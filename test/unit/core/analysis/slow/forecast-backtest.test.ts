@@ -93,19 +93,14 @@ describe('runBacktest', () => {
     }
   });
 
-  test('suggests a phi and a `floor` that each reduce false positives enough on the same history', () => {
+  test('suggests a `floor` that reduces false positives enough on the same history', () => {
     const burstyTraffic = { ...STEADY_TRAFFIC, clump: 5 };
     const { remedies, runCount } = runBacktestOrThrow([buildMetricHistory(burstyTraffic)]);
-    const dispersion = remedies.find((remedy) => remedy.kind === 'dispersion');
+
     const floor = remedies.find((remedy) => remedy.kind === 'floor');
-    if (dispersion?.kind !== 'dispersion' || floor?.kind !== 'floor') throw new Error('remedies are missing');
+    if (floor?.kind !== 'floor') throw new Error('remedies are missing');
 
     expect(remedies.every(({ rolledBack }) => rolledBack <= runCount / 30)).toBe(true);
-    expect(dispersion.dispersion).toBeGreaterThanOrEqual(1.5);
-    expect(dispersion.dispersion).toBeLessThanOrEqual(6);
-    expect(
-      runBacktestOrThrow([buildMetricHistory(burstyTraffic, { dispersion: dispersion.dispersion })]).rollbackCount,
-    ).toBe(dispersion.rolledBack);
     expect(runBacktestOrThrow([buildMetricHistory(burstyTraffic, {}, { floor: floor.floor })]).rollbackCount).toBe(
       floor.rolledBack,
     );

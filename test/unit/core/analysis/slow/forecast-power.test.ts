@@ -6,12 +6,11 @@ import {
   updateEvidence,
 } from '../../../../../src/core/analysis/comparison/evidence.ts';
 import { buildEvidenceSettings } from '../../../../../src/core/analysis/comparison/verdict.ts';
+import type { ForecastSchedule, TrafficProfile } from '../../../../../src/core/analysis/forecast/power.ts';
 import {
   estimateCostOfFullyBrokenCanary,
   estimateDetectionTimes,
-  type ForecastSchedule,
-  type TrafficProfile,
-} from '../../../../../src/core/analysis/forecast/forecast.ts';
+} from '../../../../../src/core/analysis/forecast/power.ts';
 import { createMulberry32Random } from '../../rollout/random.ts';
 import {
   buildTestCalibration,

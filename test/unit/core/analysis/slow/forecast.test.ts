@@ -183,27 +183,18 @@ describe('advice in the forecast', () => {
       intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, ...trafficChanges })),
     ]).advice;
 
-  test('advises a smaller first weight for a busy service', () => {
-    const advice = computeAdvice(
-      { steps: buildSteps([500, 2_000, 5_000], 60_000) },
-      { requestsPerSecond: 2_000, seconds: 600 },
-    );
-    const first = advice.find(({ kind }) => kind === 'first-weight');
-    if (first?.kind !== 'first-weight') throw new Error('no such advice');
+  test('forecasts that a trickle stops a broken version of a busy service within 30 requests', () => {
+    const history = [
+      intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, requestsPerSecond: 2_000, seconds: 600 })),
+    ];
+    const countFailedRequests = (changes: Partial<Plan>): number | undefined => {
+      const plan = buildCalibratedPlan([COUNTED_ERROR_METRIC], { steps: buildSteps([500, 5_000], 60_000), ...changes });
+      const [metric] = buildForecastOrThrow(plan, history).metrics;
+      return metric?.kind === 'known' ? metric.totalFailureCost?.maxRequests : undefined;
+    };
 
-    expect(first.weight).toBe(100);
-    expect(first.afterChange.requests).toBeLessThan(first.beforeChange.requests / 4);
-  });
-
-  test('does not advise a smaller first weight if traffic is split by pods', () => {
-    const { capabilities } = buildThreeStepPlan();
-    const pods = { ...capabilities, splitUnit: 'pods' as const };
-    const advice = computeAdvice(
-      { steps: buildSteps([2_500, 5_000], 60_000), capabilities: pods },
-      { requestsPerSecond: 2_000, seconds: 600 },
-    );
-
-    expect(advice.filter(({ kind }) => kind === 'first-weight')).toEqual([]);
+    expect(countFailedRequests({ trickle: { weight: 4, metric: COUNTED_ERROR_METRIC.name } })).toBeLessThan(30);
+    expect(countFailedRequests({})).toBeGreaterThan(300);
   });
 
   test('advises an interval just long enough to detect a 2x regression', () => {

@@ -1,0 +1,117 @@
+// Gives each metric its verdict. `computeVerdict` is the list of all rules that can hold or fail a canary.
+
+import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import { isRouterWatch } from '../../../base/model/metric-spec.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
+import { countObservedCanaryPods } from '../counting/counting.ts';
+import { getVersionUnderTest } from '../counting/metric-state.ts';
+import { checkSharedDegradation } from '../recheck/overload.ts';
+import { analyseRecognisedQuery, checkClientAborts } from '../thresholds/recognised-verdict.ts';
+import { checkWarmUpEnds } from '../warm-up/end.ts';
+import { isBaselineStep, withBaselineVerdict } from './baseline.ts';
+import {
+  checkCanaryIsBusy,
+  checkCountRisesWithWeight,
+  checkMissingResponses,
+  checkShareOfJobs,
+  mustCanaryWork,
+} from './canary-work.ts';
+import type { Check } from './check.ts';
+import { buildVerdict, hasReachedMaxHold, pickWorseVerdict } from './check.ts';
+import { checkCanaryHasSuccesses } from './client-errors.ts';
+import { countAnalysedSteps, getEvidenceStepIndex } from './comparing.ts';
+import { checkResponsesAtFullLoad } from './full-load-responses.ts';
+import { checkAgainstHistory } from './history-test.ts';
+import { analyseMatchStep } from './match-step.ts';
+import { buildMetricInput } from './metric-input.ts';
+import { withWorstRoute } from './route-errors.ts';
+import { checkTrickleIsAnswered, isAwaitingFirstWeight } from './trickle.ts';
+import { checkUncountedErrors } from './uncounted-errors.ts';
+import { analyseMetrics } from './verdict.ts';
+
+/**
+ * Returns the worst of all findings about one metric. `comparison` is the result of the sequential test, or of a
+ * recognised query's thresholds. test/bench/releases.md names the benchmark row that needs each rule.
+ */
+const computeVerdict = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  metric: MetricState,
+  comparison: MetricVerdict,
+): MetricVerdict => {
+  // The updated stable runs the version that has passed every check.
+  if (metric.versionUnderTest === 'stable') return comparison;
+  if (isRouterWatch(spec)) return checkClientAborts(rollout, spec, metric) ?? comparison;
+
+  let verdict = withWorstRoute(rollout, spec, metric, comparison);
+  const apply = (check: Check): void => {
+    if (verdict.kind !== 'failed') verdict = pickWorseVerdict(verdict, check(rollout, spec, metric));
+  };
+
+  // The canary fails requests in a way that the comparison cannot prove, or does not count.
+  apply(checkAgainstHistory);
+  apply(checkUncountedErrors);
+  apply(checkClientAborts);
+
+  // The canary does not do its share of the work, and so has no failures.
+  if (mustCanaryWork(rollout, spec, metric)) {
+    apply(checkMissingResponses);
+    apply(checkCanaryIsBusy);
+    apply(checkShareOfJobs);
+    apply(checkCountRisesWithWeight);
+    apply(checkResponsesAtFullLoad);
+  }
+
+  // The canary looks no worse than what it is compared with, and is bad all the same.
+  apply(checkWarmUpEnds);
+  apply(checkSharedDegradation);
+  apply(checkCanaryHasSuccesses);
+
+  // A trickle can only show that the canary is broken or silent.
+  if (verdict.kind !== 'ignored' && isAwaitingFirstWeight(rollout, spec, metric))
+    verdict = buildVerdict('pending', 'waiting for a scrape at the first weight');
+  apply(checkTrickleIsAnswered);
+  return verdict;
+};
+
+/** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
+export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
+  const { plan, step } = rollout;
+  const { metrics } = rollout.analysis;
+  const findSpec = (metric: MetricState) => plan.metrics.find(({ name }) => name === metric.name);
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
+  if (isCountingMatchStep(rollout)) return metrics.map((metric) => analyseMatchStep(findSpec(metric), metric));
+  if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
+
+  const versionUnderTest = getVersionUnderTest(rollout);
+  const context = {
+    analysis: plan.analysis,
+    versionUnderTest,
+    stepCount: countAnalysedSteps(rollout, versionUnderTest),
+    step: getEvidenceStepIndex(rollout, versionUnderTest),
+    hasReachedMaxHold: hasReachedMaxHold(rollout),
+    fullLoadStep: plan.steps.length,
+    isLastStep: step === plan.steps.length - 1,
+    canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
+  };
+  // A query that the metrics provider evaluates got its verdict with its measurement.
+  const getCountedSpec = (metric: MetricState): EvidenceSpec | undefined => {
+    const spec = findSpec(metric);
+    return spec?.kind === 'measured' || metric.versionUnderTest !== versionUnderTest ? undefined : spec;
+  };
+  const inputs = metrics.flatMap((metric) => {
+    const spec = getCountedSpec(metric);
+    return spec === undefined || spec.gate !== undefined ? [] : [buildMetricInput(rollout, spec, metric)];
+  });
+  const comparisons = new Map(analyseMetrics(inputs, context).map((verdict, index) => [inputs[index]?.spec, verdict]));
+  return metrics.map((metric) => {
+    const spec = getCountedSpec(metric);
+    const comparison = spec?.gate
+      ? analyseRecognisedQuery(rollout, spec, spec.gate, metric, context)
+      : comparisons.get(spec);
+    return spec && comparison ? { ...metric, verdict: computeVerdict(rollout, spec, metric, comparison) } : metric;
+  });
+};

@@ -1,0 +1,92 @@
+// Decides whether the canary answers its trickle of requests. A few requests to a cold pod can only show that a version
+// is broken. Any smaller fault is left to the first weight, at which a pod's first requests count for little.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import { isDetectingHangs, isRouterWatch } from '../../../base/model/metric-spec.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { formatCount, formatDuration } from '../../../base/util/format.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { STALLED_LATENCY_FACTOR } from '../control/harm.ts';
+import { canRunControl } from '../control/plan.ts';
+import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES, sumSuccesses } from '../counting/trickle-successes.ts';
+import { listPodHistories } from '../warm-up/pod-history.ts';
+import { computeRelativeLatency } from '../warm-up/trend.ts';
+import type { Check } from './check.ts';
+import { buildFailure } from './check.ts';
+import { scorePoissonShortfall } from './poisson.ts';
+
+/** The canary looks broken below this share of stable's success rate. It is rolled back from `failures` failures on. */
+export const BROKEN_CANARY = { successShare: 0.75, failures: 5 } as const;
+/**
+ * The canary is silent with at most `successes` for users in `ms`, if `logOdds` rules out chance. A router may need
+ * seconds to apply a confirmed weight.
+ */
+const SILENCE = { successes: 2, ms: 30_000, logOdds: Math.log(1_000) } as const;
+/** A trickle that has shown nothing clear after this time gives way to the first weight. */
+export const MAX_TRICKLE_MS: Ms = 90_000;
+
+/** `isProven` is false while the failures may be only those of a pod's first requests. */
+const assessBrokenCanary = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState) => {
+  const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
+  const [own, usual] = [sumSuccesses(spec, canary), sumSuccesses(spec, stable)];
+  if (spec.kind === 'latency') {
+    const isStalled = computeRelativeLatency(listPodHistories(metric).flat()) >= STALLED_LATENCY_FACTOR;
+    return { looksBroken: isStalled, isProven: isStalled && own.requests > 2 * FIRST_REQUESTS };
+  }
+  const usualShare = usual.requests === 0 ? 1 : usual.successes / usual.requests;
+  const looksBroken = own.successes < BROKEN_CANARY.successShare * usualShare * own.requests;
+  // Only a preset analyses a pod's first scrape, without which a control may not show its first failures.
+  const hasControl = spec.signals !== undefined && !spec.gate && canRunControl(rollout, spec, 'first-failures');
+  const minFailures = hasControl ? BROKEN_CANARY.failures : FIRST_REQUESTS + 1;
+  return { looksBroken, isProven: looksBroken && own.requests - own.successes >= minFailures };
+};
+
+/** True once a scrape has shown that the canary answers, or that a longer trickle would show nothing. */
+export const isTrickleOver = (rollout: Rollout): boolean => {
+  let [isAnswered, looksBroken] = [false, false];
+  for (const spec of rollout.plan.metrics) {
+    const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
+    if (spec.kind === 'measured' || spec.dryRun || metric === undefined) continue;
+    looksBroken ||= assessBrokenCanary(rollout, spec, metric).looksBroken;
+    if (spec.name !== rollout.plan.trickle?.metric) continue;
+    const { successes, scrapedMs, hasSeries } = countTrickleSuccesses(rollout, spec, metric, rollout.stage.since);
+    if (scrapedMs >= MAX_TRICKLE_MS && (hasSeries || !canRunControl(rollout, spec, 'silence'))) return true;
+    isAnswered = successes >= MIN_TRICKLE_SUCCESSES;
+  }
+  return isAnswered && !looksBroken;
+};
+
+/** True while a metric has only the trickle's requests, and they do not prove that the canary is broken. */
+export const isAwaitingFirstWeight = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): boolean => {
+  const { trickle, endedAt } = rollout.record.steps[0] ?? {};
+  if (trickle === undefined || endedAt !== null || isRouterWatch(spec)) return false;
+  const isScraped = (metric.scrapedUntil ?? 0) >= (trickle.endedAt ?? Infinity) + rollout.plan.timings.finalHoldMs;
+  return !isScraped && !assessBrokenCanary(rollout, spec, metric).isProven;
+};
+
+/**
+ * Returns the verdict on a canary without successes in its trickle, or null. Most requests may bypass the route, so the
+ * finding needs a control.
+ */
+export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
+  const { plan, stage } = rollout;
+  const isWatched = stage.name === 'trickle' && spec.name === plan.trickle?.metric && isDetectingHangs(spec);
+  if (!isWatched || spec.onNoData === 'ignore' || !canRunControl(rollout, spec, 'silence')) return null;
+  const counts = countTrickleSuccesses(rollout, spec, metric, stage.since);
+  const { successes, failures, withProbes, requests, expected, scrapedMs, hasSeries } = counts;
+  // Prometheus may not have found the pod yet, and a pod's first scrape may only give its starting values.
+  const minMs = SILENCE.ms + (hasSeries ? 0 : 2 * plan.timings.counterIntervalMs);
+  if (scrapedMs < minMs || successes > SILENCE.successes) return null;
+  // A canary that fails all its requests is not silent, and the error rate decides.
+  if (scorePoissonShortfall(withProbes + failures, expected) < SILENCE.logOdds) return null;
+  if (requests - withProbes >= expected / 4)
+    return buildFailure('client-errors', `hardly any of the canary's ${formatCount(requests)} requests succeeded`);
+  const period = `${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
+  // Own counters do not show whether their few requests are probes or users.
+  if (spec.signals === undefined && withProbes > SILENCE.successes)
+    return buildFailure('unanswered', `the canary answered only ${formatCount(withProbes)} requests in ${period}`);
+  const causes = hasSeries ? 'or fail before it counts a request' : 'or its metrics may have been renamed';
+  return buildFailure('no-users', `the canary served no user requests for ${period}. It may hang, ${causes}`);
+};

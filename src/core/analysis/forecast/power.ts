@@ -1,0 +1,169 @@
+// The power analysis estimates which regressions a plan detects, and when.
+
+import type { Detection, RegressionFactor, TotalFailureCost } from '../../../base/model/forecast.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { Calibration } from '../../../base/model/plan.ts';
+import { sumBy } from '../../../base/util/sums.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
+import { BROKEN_CANARY } from '../comparison/trickle.ts';
+import { buildEvidenceSettings } from '../comparison/verdict.ts';
+import type { BacktestPlan } from './backtest.ts';
+import { analyseSimulatedMetrics } from './simulate.ts';
+
+/** A metric with stable's request rate and failure ratios. */
+export interface TrafficProfile {
+  readonly spec: EvidenceSpec;
+  readonly calibration: Calibration;
+  /** The request rate of both versions together. */
+  readonly requestsPerSecond: number;
+  /** Stable's failure ratio from 0 to 1. A latency metric has one entry for each bound. */
+  readonly failureRatios: readonly { readonly latencyBound: number | null; readonly failureRatio: number }[];
+}
+
+export interface ForecastSchedule extends BacktestPlan {
+  /** The steps of the plan. `share` is the canary's share of all requests, from 0 to 1. */
+  readonly steps: readonly { readonly share: number; readonly ms: Ms }[];
+  /** The canary's share during the trickle, and the part of the first step that the trickle usually takes. */
+  readonly trickle?: { readonly share: number; readonly ms: Ms };
+  readonly scrapeMs: Ms;
+  /** The reporting delay of a metrics provider with time buckets. Unset if there is no such provider. */
+  readonly providerDelayMs?: Ms;
+}
+
+/** A regression that begins with `firstStep`. The canary's failures are lowered by `zScore` standard deviations. */
+type Regression = { readonly factor: RegressionFactor; readonly firstStep: number; readonly zScore: number };
+
+const REGRESSION_SIZES: readonly RegressionFactor[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
+
+/** In nine of ten releases, the failure count stays above its mean minus this many standard deviations. */
+const Z_SCORE_90_PERCENT = 1.28;
+const RESOLUTION_MS: Ms = 100;
+
+/**
+ * Estimates when regressions that start in step `firstStep` are detected, up to the end of step `lastStep`. The real
+ * analysis is run on both versions' expected counts, which may be fractional.
+ *
+ * Let R be the requests per second, w the canary's share, p stable's failure ratio, r the size of the regression and d
+ * the tolerance. Each second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood
+ * ratio of the alternative r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi.
+ *
+ * When this expected evidence score reaches the threshold with at least three failures, half of real releases have
+ * reached it too. The score is a sum of exponentials, and so convex in time. It crosses the threshold once, and
+ * bisection finds that time. To check for 90% power, the canary's failures are lowered by 1.28 standard deviations,
+ * each sqrt(phi k (1-p)).
+ */
+export const estimateDetectionTimes = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  firstStep: number,
+  lastStep: number,
+): readonly Detection[] => {
+  const maxRatio = Math.max(0, ...profile.failureRatios.map(({ failureRatio }) => failureRatio));
+  const totalMs = sumBy(schedule.steps.slice(firstStep, lastStep + 1), ({ ms }) => ms);
+  // If stable never failed, multiples of its failure ratio are meaningless, so only a total failure is forecast.
+  return REGRESSION_SIZES.filter((factor) => factor === 'all' || (maxRatio > 0 && maxRatio * factor < 1)).map(
+    (factor) => {
+      const estimate = (zScore: number): Ms | null =>
+        estimateTimeToRollback(profile, schedule, { factor, firstStep, zScore }, totalMs, schedule.scrapeMs / 2);
+      return { regressionFactor: factor, medianMs: estimate(0), isReliable: estimate(Z_SCORE_90_PERCENT) !== null };
+    },
+  );
+};
+
+/**
+ * Estimates the time and requests until a canary that fails every request is rolled back. Returns null if the plan ends
+ * first.
+ */
+export const estimateCostOfFullyBrokenCanary = (
+  profile: TrafficProfile,
+  planned: ForecastSchedule,
+): TotalFailureCost | null => {
+  const regression = { factor: 'all', firstStep: 0, zScore: 0 } as const;
+  const schedule = getScheduleOfRegression(profile, planned, regression);
+  const totalMs = sumBy(schedule.steps, ({ ms }) => ms);
+  const estimate = (lagMs: Ms): Ms | null => estimateTimeToRollback(profile, planned, regression, totalMs, lagMs);
+  const countRequests = (ms: Ms): number => sumBy(listStepRequests(profile, schedule, ms), ({ canary }) => canary);
+  const detectionMs = estimate(schedule.scrapeMs / 2);
+  if (detectionMs === null) return null;
+  const maxRequests = countRequests(estimate(schedule.scrapeMs) ?? detectionMs);
+  return { detectionMs, requests: countRequests(detectionMs), maxRequests };
+};
+
+/** A canary that fails every request never leaves its trickle, and needs a few more failures there. */
+const getScheduleOfRegression = (
+  { spec }: TrafficProfile,
+  schedule: ForecastSchedule,
+  regression: Regression,
+): ForecastSchedule => {
+  const { trickle, analysis } = schedule;
+  if (trickle === undefined || spec.kind !== 'counted' || regression.factor !== 'all' || regression.firstStep > 0)
+    return schedule;
+  const endless = { ...trickle, ms: Number.POSITIVE_INFINITY };
+  return { ...schedule, trickle: endless, analysis: { ...analysis, minFailures: BROKEN_CANARY.failures } };
+};
+
+/** Returns the time until a regression causes a rollback, or null if that takes over `totalMs`. Data is `lagMs` old. */
+const estimateTimeToRollback = (
+  profile: TrafficProfile,
+  planned: ForecastSchedule,
+  regression: Regression,
+  totalMs: Ms,
+  lagMs: Ms,
+): Ms | null => {
+  const schedule = getScheduleOfRegression(profile, planned, regression);
+  if (!wouldRollBack(profile, schedule, regression, totalMs)) return null;
+  let [low, high] = [0, totalMs];
+  while (high - low > RESOLUTION_MS) {
+    const middle = (low + high) / 2;
+    if (wouldRollBack(profile, schedule, regression, middle)) high = middle;
+    else low = middle;
+  }
+  const { pollIntervalMs, providerDelayMs = 0 } = schedule;
+  const pollMs = Math.ceil((high + lagMs) / pollIntervalMs) * pollIntervalMs + providerDelayMs;
+  return pollMs > totalMs ? null : pollMs;
+};
+
+/** One observation per step is enough for the evidence, because the rates are constant within a step. */
+const wouldRollBack = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  regression: Regression,
+  ms: Ms,
+): boolean => {
+  const { spec, calibration } = profile;
+  const { factor, firstStep, zScore } = regression;
+  const requests = listStepRequests(
+    profile,
+    schedule,
+    ms + sumBy(schedule.steps.slice(0, firstStep), (step) => step.ms),
+  );
+  const streams = profile.failureRatios.map(({ latencyBound, failureRatio }) => {
+    const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, latencyBound);
+    const ratio = factor === 'all' ? 1 : Math.min(1, failureRatio * factor);
+    const expected = sumBy(requests.slice(firstStep), ({ canary }) => canary * ratio);
+    const scale =
+      expected === 0 ? 1 : Math.max(0, 1 - zScore * Math.sqrt((calibration.dispersion * (1 - ratio)) / expected));
+    let evidence = NO_EVIDENCE;
+    for (const [step, { canary, stable }] of requests.entries()) {
+      const subject = { requests: canary, failures: canary * (step < firstStep ? failureRatio : ratio * scale) };
+      const reference = { requests: stable, failures: stable * failureRatio };
+      const limit = stable === 0 ? computeFailureRatioUpperLimit(evidence.reference, calibration.dispersion) : null;
+      evidence = updateEvidence(evidence, { step, subject, reference, referenceUpperLimit: limit }, settings);
+    }
+    return { latencyBound, evidence };
+  });
+  return analyseSimulatedMetrics([{ spec, calibration, streams }], schedule)[0]?.kind === 'failed';
+};
+
+/** Returns each version's requests in the steps that have begun by the time `until`. */
+const listStepRequests = ({ requestsPerSecond }: TrafficProfile, { steps, trickle }: ForecastSchedule, until: Ms) => {
+  let remainingMs = until;
+  return steps.flatMap(({ share, ms }, step) => {
+    const stepMs = Math.min(remainingMs, ms);
+    remainingMs -= stepMs;
+    const trickleMs = step === 0 ? Math.min(stepMs, trickle?.ms ?? 0) : 0;
+    const canary = (requestsPerSecond * (trickleMs * (trickle?.share ?? 0) + (stepMs - trickleMs) * share)) / 1_000;
+    return stepMs <= 0 ? [] : [{ canary, stable: (requestsPerSecond * stepMs) / 1_000 - canary }];
+  });
+};

@@ -1,0 +1,27 @@
+// Runs the real comparison of the versions on evidence that the forecast or the backtest has made up.
+
+import type { EvidenceStream } from '../../../base/model/evidence.ts';
+import type { MetricVerdict } from '../../../base/model/metric.ts';
+import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
+import { analyseMetrics } from '../comparison/verdict.ts';
+import { createMetricState, createSequentialTestState } from '../counting/metric-state.ts';
+
+export interface SimulatedMetric {
+  readonly spec: EvidenceSpec;
+  readonly calibration: Calibration;
+  readonly streams: readonly Pick<EvidenceStream, 'latencyBound' | 'evidence'>[];
+}
+
+export const analyseSimulatedMetrics = (
+  metrics: readonly SimulatedMetric[],
+  { analysis, steps }: { readonly analysis: PlannedAnalysis; readonly steps: readonly unknown[] },
+): readonly MetricVerdict[] => {
+  const inputs = metrics.map(({ spec, streams }) => {
+    const tests = streams.map((stream) => ({ ...createSequentialTestState(null), ...stream }));
+    return { spec, state: { ...createMetricState(spec.name, []), streams: tests } };
+  });
+  const calibrations = Object.fromEntries(metrics.map(({ spec, calibration }) => [spec.name, calibration]));
+  const position = { stepCount: steps.length, hasReachedMaxHold: false, isLastStep: false, canaryPods: 1 };
+  return analyseMetrics(inputs, { ...position, analysis: { ...analysis, calibrations }, versionUnderTest: 'canary' });
+};
