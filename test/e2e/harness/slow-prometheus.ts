@@ -12,6 +12,9 @@ export const SLOW_SCRAPE_SECONDS = 15;
 
 /** Starts a second Prometheus that scrapes the same pods every 15 seconds, as is common in production. */
 export const startSlowPrometheus = async ({ processes, folders }: Stack): Promise<void> => {
+  const isReady = async (): Promise<boolean> => (await fetch(`${SLOW_PROMETHEUS_URL}/-/ready`)).ok;
+  // An earlier suite on this stack may have started it.
+  if (await isReady().catch(() => false)) return;
   const interval = `${SLOW_SCRAPE_SECONDS}s`;
   const discovery = [{ url: `http://127.0.0.1:${PORT.farmMetrics}/targets`, refresh_interval: '1s' }];
   const jobs = [{ job_name: 'pods', honor_labels: true, http_sd_configs: discovery }];
@@ -24,10 +27,7 @@ export const startSlowPrometheus = async ({ processes, folders }: Stack): Promis
     `--web.listen-address=127.0.0.1:${SLOW_PROMETHEUS_PORT}`,
     '--log.level=warn',
   ]);
-  await processes.until(
-    'the slow Prometheus to be ready',
-    async () => (await fetch(`${SLOW_PROMETHEUS_URL}/-/ready`)).ok,
-  );
+  await processes.until('the slow Prometheus to be ready', isReady);
 };
 
 /** Waits for four scrapes of each pod, so that stable has the history that a real release would find. */

@@ -41,6 +41,7 @@ import { serviceUrlSuite } from './service-url.ts';
 import { sessionsSuite } from './sessions/index.ts';
 import { signalsSuite } from './signals.ts';
 import { storesSuite } from './stores/index.ts';
+import { trickleSuite } from './trickle.ts';
 import { twoRolloutsSuite } from './two.ts';
 import { watchdogSuite } from './watchdog.ts';
 import { historiesSuite } from './whole/histories/index.ts';
@@ -85,6 +86,7 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   mirrorSuite,
   sessionsSuite,
   nginxMetricsSuite,
+  trickleSuite,
   migrateSuite,
   blueGreenSuite,
   controllersSuite,
