@@ -116,14 +116,20 @@ export const isControlDeployed = (analysis: Rechecks): boolean =>
 export const findLastControlEnd = ({ rechecks }: Rechecks): Ms | null =>
   rechecks?.findLast(({ control }) => control?.endedAt !== undefined)?.control?.endedAt ?? null;
 
-/** True if the running recheck has taken all traffic from the canary. */
-export const isRecheckAtFullLoad = ({
-  phase,
-  record,
-}: {
+interface StepHistory {
   readonly phase: string;
-  readonly record: { readonly steps: readonly { readonly weight: number }[] };
-}): boolean => phase === 'promoting' || record.steps.at(-1)?.weight === ALL_TRAFFIC;
+  readonly record: { readonly steps: readonly { readonly weight: number; readonly startedAt: Ms }[] };
+}
+
+/** True if the running recheck has taken all traffic from the canary. */
+export const isRecheckAtFullLoad = ({ phase, record }: StepHistory): boolean =>
+  phase === 'promoting' || record.steps.at(-1)?.weight === ALL_TRAFFIC;
 
 /** A problem of the new version returns within this time and two scrapes of getting its weight back. A later one is a new finding. */
 export const MAX_OVERLOAD_RETURN_MS: Ms = 2 * 60_000;
+
+/** Returns how long a rechecked problem may take to return. A fault that needed minutes at 100% needs them again. */
+export const getMaxReturnMs = ({ record }: StepHistory, { startedAt }: Recheck): Ms => {
+  const step = record.steps.at(-1);
+  return MAX_OVERLOAD_RETURN_MS + (step?.weight === ALL_TRAFFIC ? Math.max(0, startedAt - step.startedAt) : 0);
+};

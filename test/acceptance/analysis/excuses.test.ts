@@ -52,14 +52,14 @@ describe('with all traffic on the new version', () => {
     },
   );
 
-  test('an incident late in the watch does not lengthen it beyond `timeout`', async () => {
-    const inputs = { 'keep-stable': '10m', timeout: '25m' };
+  test('a problem near the end of a short step at 100% gets longer to return than it first took', async () => {
     const change: Change = (_, { seconds, random }) =>
-      seconds > 800 && seconds < 830 && random() < 0.8 ? { code: 503 } : null;
+      seconds > 110 && seconds < 130 && random() < 0.8 ? { code: 503 } : null;
+    const inputs = { weights: '50', 'keep-stable': '90s' };
     const { run } = await runAppScenario(getScenario('keep-stable-short-incident', { inputs, change }), 1);
 
     expect(run.outputs['status'], run.stdout).toBe('promoted');
-    expect(run.stdout).toContain('Rechecking at weight 0');
+    expect(run.stdout).toMatch(/Rechecking at weight 0[\s\S]*the problem to return at full load/);
   });
 
   test.each([

@@ -8,7 +8,6 @@ import { isControlDeployed } from '../../../base/model/recheck.ts';
 import { RETRY_NEVER, type Rollout } from '../../../base/model/rollout.ts';
 import { isSplitByRouter, isStableOnOldVersion, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
-import { getMsUntilTimeout } from '../../../base/model/timeout.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration, formatPodCount } from '../../../base/util/format.ts';
@@ -62,7 +61,8 @@ export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => 
 
 const checkRolloutTimeout = (rollout: Rollout, now: Ms): Reason | null => {
   const { timeoutMs } = rollout.plan.timings;
-  if (getMsUntilTimeout(rollout, now) > 0) return null;
+  // Time spent paused between jobs does not count towards `timeout`, because the `hold` input already limits it.
+  if (now - rollout.record.startedAt - rollout.control.pausedBetweenJobsMs < timeoutMs) return null;
   return createFailureReason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
 };
 

@@ -4,7 +4,7 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import { getStepBucketWaitMs } from '../../../base/model/provider-delay.ts';
-import { MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
+import { getMaxReturnMs } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { countUnscrapedCanaryPods, getNewestScrapeTime, getVersionUnderTest } from '../../analysis/samples.ts';
@@ -96,14 +96,14 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
   return (readings.at(-1)?.to ?? 0) >= dueAt && requests >= MIN_MEANINGFUL_REQUESTS;
 };
 
-/** True if a problem stopped in the last recheck, and the canary has not had its weight for long enough since. */
-const mayOverloadReturn = ({ analysis, control }: Rollout, now: Ms): boolean => {
-  const recheck = analysis.rechecks?.at(-1);
-  return (
-    recheck?.outcome === 'recovered' &&
-    !control.skipsSteps &&
-    now - (recheck.restoredAt ?? now) < MAX_OVERLOAD_RETURN_MS
-  );
+/** Describes the wait at 100% for a problem that stopped in the last recheck. Returns null once it has stayed away. */
+export const describeWaitForProblemToReturn = (rollout: Rollout, now: Ms): string | null => {
+  const recheck = rollout.analysis.rechecks?.at(-1);
+  if (recheck?.outcome !== 'recovered' || rollout.control.skipsSteps) return null;
+  const mayReturn = now - (recheck.restoredAt ?? now) < getMaxReturnMs(rollout, recheck);
+  return mayReturn && rollout.traffic.desired.canary === ALL_TRAFFIC
+    ? 'the problem to return at full load, or to stay away'
+    : null;
 };
 
 /** Describes the wait for metrics that reflect the stage's weight. Returns null once they do, or the time is up. */
@@ -113,7 +113,8 @@ export const describeWaitForMetricsAtWeight = (rollout: Rollout, now: Ms): strin
   const isCanaryTested = getVersionUnderTest(rollout) === 'canary' && traffic.desired.canary === ALL_TRAFFIC;
   const analysisText = isCanaryTested ? 'the analysis at full load' : 'the analysis of the updated stable';
   if (now - verifiedAt < plan.timings.finalHoldMs) return analysisText;
-  if (isCanaryTested && mayOverloadReturn(rollout, now)) return 'the problem to return at full load, or to stay away';
+  const returnWait = isCanaryTested ? describeWaitForProblemToReturn(rollout, now) : null;
+  if (returnWait !== null) return returnWait;
   const isTimeUp = now - verifiedAt >= getMaxWaitForMetricsMs(plan);
   // The canary can still be rolled back, so its query must recover or fail. The updated stable has the stage's deadline.
   const breach = isCanaryTested || !isTimeUp ? findQueryBeyondThreshold(rollout) : undefined;

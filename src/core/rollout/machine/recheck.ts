@@ -3,16 +3,15 @@
 import type { Reason } from '../../../base/model/reason.ts';
 import {
   type Doubt,
+  getMaxReturnMs,
   isControlDeployed,
   isRecheckAtFullLoad,
-  MAX_OVERLOAD_RETURN_MS,
   type Recheck,
 } from '../../../base/model/recheck.ts';
-import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
-import { getMsUntilTimeout } from '../../../base/model/timeout.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { canRecheck, hasStableRecoveredToo } from '../../analysis/recheck.ts';
@@ -62,35 +61,20 @@ export const findBlockedRecheckReason = ({ stage, analysis }: Rollout): Reason |
  * traffic, an incident may have ended by chance. The same metric must then fail with the weight, and recover without
  * it, a second time.
  */
-const isNewVersionAtFault = ({ plan, record }: Rollout, recheck: Recheck, earlier: readonly Recheck[]): boolean => {
+const isNewVersionAtFault = (rollout: Rollout, recheck: Recheck, earlier: readonly Recheck[]): boolean => {
   if (recheck.outcome !== 'recovered') return recheck.outcome === 'stopped';
   const { metric } = recheck.rollbackReason;
   const previous = earlier.findLast(({ rollbackReason }) => rollbackReason.metric === metric);
   const returnedAfterMs = recheck.startedAt - (earlier.at(-1)?.restoredAt ?? 0);
   if (previous?.outcome !== 'recovered') return false;
-  // A fault that needed minutes of full load needs them again.
-  const step = record.steps.at(-1);
-  const firstTookMs = step?.weight === ALL_TRAFFIC ? Math.max(0, previous.startedAt - step.startedAt) : 0;
-  return returnedAfterMs <= firstTookMs + MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterIntervalMs;
-};
-
-/** Returns how long a watch at 100% goes on after a recheck. The problem gets more time to return than it first took. */
-const getRemainingWatchMs = (rollout: Rollout, { heldMs, intervalMs }: StepRecord, now: Ms): Ms => {
-  const minMs = Math.max(intervalMs - heldMs, MAX_OVERLOAD_RETURN_MS);
-  // The other half of the spare time is left for the promotion, so that `timeout` does not end a good release.
-  const spareMs = getMsUntilTimeout(rollout, now) - minMs;
-  return Math.max(minMs, Math.min(heldMs + MAX_OVERLOAD_RETURN_MS, minMs + spareMs / 2));
+  return returnedAfterMs <= getMaxReturnMs(rollout, previous) + 2 * rollout.plan.timings.counterIntervalMs;
 };
 
 /** Returns the rollout at the start of the last step that had its weight, even if the next was about to begin. */
-const restartLatestStep = (rollout: Rollout, now: Ms): Rollout => {
+const restartLatestStep = (rollout: Rollout): Rollout => {
   const step = rollout.record.steps.length - 1;
-  const getHeldMs = (record: StepRecord): Ms =>
-    record.weight === ALL_TRAFFIC
-      ? Math.max(0, Math.round(record.intervalMs - getRemainingWatchMs(rollout, record, now)))
-      : 0;
   const steps = rollout.record.steps.map((record, index) =>
-    index === step ? { ...record, heldMs: getHeldMs(record), endedAt: null, verdict: 'running' as const } : record,
+    index === step ? { ...record, heldMs: 0, endedAt: null, verdict: 'running' as const } : record,
   );
   return updateRollout(rollout, { step, record: { steps } });
 };
@@ -150,5 +134,5 @@ export const restoreWeight = (rollout: Rollout, now: Ms): Rollout => {
   }));
   const restarted = updateRollout(rollout, { analysis: { metrics } });
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);
-  return enterStageByName(restartLatestStep(restarted, now), isSplitByRouter(rollout) ? 'scale' : 'shift', now);
+  return enterStageByName(restartLatestStep(restarted), isSplitByRouter(rollout) ? 'scale' : 'shift', now);
 };

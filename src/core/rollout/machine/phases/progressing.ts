@@ -3,6 +3,7 @@ import { getNewVersionReplicas, type PlannedStep } from '../../../../base/model/
 import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
 import { doesCanaryGetAllTraffic, isSplitByRouter } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
+import { describeWaitForProblemToReturn } from '../first-scrape.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
   hasSuspectMetric,
@@ -108,6 +109,7 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
   if (rollout.stage.heldMs < getCurrentPlannedStep(rollout).intervalMs) return 'the step interval';
   const why =
     listReasonsStepMustWait(rollout)[0]?.why ??
+    describeWaitForProblemToReturn(rollout, now) ??
     describePendingWorkflowCheck(rollout) ??
     describeLoadTestWait(rollout, rollout.stage.countedUntil, now);
   if (why !== null) return why;
