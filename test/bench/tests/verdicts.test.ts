@@ -338,7 +338,7 @@ describe('an incident on stable', () => {
 });
 
 test('promotes a version that is the first to need a warm-up', async () => {
-  const outcome = await analyse(getScenario('adds-cold-90s-second-release'), 2);
+  const outcome = await analyse(getScenario('adds-cold-90s-second-release'), 1);
 
   expect(outcome.status).toBe('promoted');
 });

@@ -15,6 +15,8 @@ export const MAX_WARM_UP_WAIT_MS: Ms = 120_000;
  * early difference by chance does not last.
  */
 const TREND = { ms: 40_000, requests: 100, factor: 0.88 } as const;
+/** This is half a standard error of the change between the halves, times the square root of their requests. */
+const MIN_FLAT_MARGIN = 2 / 3;
 
 /** The latency of the pods that are still new. */
 export interface NewPodLatency {
@@ -90,14 +92,16 @@ export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory
     sumBy(pods, (pod) => pod.requests * getValue(pod));
   const computeFactor = (pods: readonly PodTrend[]): number =>
     sumRequests(pods, ({ factor }) => factor) / sumRequests(pods);
-  if (sumRequests(measured, ({ logChange }) => logChange ?? 0) < 0)
-    return { trend: 'improving', factor: computeFactor(trends) };
+  const logChangeSum = sumRequests(measured, ({ logChange }) => logChange ?? 0);
+  if (logChangeSum < 0) return { trend: 'improving', factor: computeFactor(trends) };
   const factor = computeFactor(measured);
   // Pods that are fast say nothing about younger ones that are slow.
   const speaksForAll = measured.length === trends.length || factor >= RELEVANT_SLOWDOWN.factor;
   // Warm-ups tend to be larger than lasting slowdowns, so above twice stable's latency a flat trend needs more proof.
   const hasEnoughRequests = sumRequests(measured) >= TREND.requests * Math.max(1, (factor / 2) ** 2);
-  const isFlat = speaksForAll && (hasEnoughRequests || factor >= RELEVANT_SLOWDOWN.gross);
+  // Pods that only just miss the trend may well be getting faster, and the next scrape tells.
+  const isClear = logChangeSum >= MIN_FLAT_MARGIN * Math.sqrt(sumRequests(measured));
+  const isFlat = speaksForAll && ((hasEnoughRequests && isClear) || factor >= RELEVANT_SLOWDOWN.gross);
   return isFlat ? { trend: 'flat', factor } : { trend: 'unknown', factor: computeFactor(trends) };
 };
 
