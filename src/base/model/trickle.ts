@@ -4,6 +4,9 @@
 import type { BasisPoints, Ms } from '../util/units.ts';
 import type { Rollout, StepRecord } from './rollout.ts';
 
+/** Own counters may include the two default probes of a pod, and its scrapes. */
+export const PROBES_PER_POD_PER_SECOND = 0.3;
+
 /** True if the step is still in its trickle, or ended in it. */
 export const isStepInTrickle = (step: StepRecord | null | undefined): boolean => step?.trickle?.endedAt === null;
 

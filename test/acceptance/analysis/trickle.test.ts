@@ -64,6 +64,13 @@ describe('a broken version', () => {
     expect([run.outputs['status'], listSetWeights(run.stdout).length], run.stdout).toEqual(['rolled-back', 1]);
   });
 
+  test('never gets the first weight because the probes of several canary pods succeed', async () => {
+    const scenario = getBusyScenario('hangs-all-300rps-own-counters', { replicas: 80, countsProbes: true });
+    const { run } = await runAppScenario(scenario, 1);
+
+    expect([run.outputs['status'], listSetWeights(run.stdout).includes(5)], run.stdout).toEqual(['rolled-back', false]);
+  });
+
   test('gets the first weight at once with `trickle: false`', async () => {
     const { run, harmed } = await runAppScenario(getBusyScenario('500-for-all', { inputs: { trickle: 'false' } }), 1);
 
@@ -139,6 +146,7 @@ test.each<[string, Partial<Scenario>, boolean]>([
   ['a service whose first weight sends hardly more', { rps: 20 }, false],
   ['`trickle: false`', { inputs: { trickle: 'false' } }, false],
   ['`ignore-first`', { inputs: { 'ignore-first': '30s' } }, false],
+  ['`on-no-data: ignore`', { inputs: { metrics: '- { preset: auto, on-no-data: ignore }' } }, false],
   ['`mode: dry-run`', { inputs: { mode: 'dry-run' } }, false],
   ['`route: replicas`', { inputs: { route: 'replicas', weights: '25' } }, false],
 ])('the plan for %s names a trickle only if it has one', (_, overrides, hasTrickle) =>

@@ -73,7 +73,7 @@ export const isAwaitingFirstWeight = (rollout: Rollout, spec: EvidenceSpec, metr
 export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
   const { plan, stage } = rollout;
   const isWatched = stage.name === 'trickle' && spec.name === plan.trickle?.metric && isDetectingHangs(spec);
-  if (!isWatched || spec.onNoData === 'ignore' || !canRunControl(rollout, spec, 'silence')) return null;
+  if (!isWatched || !canRunControl(rollout, spec, 'silence')) return null;
   const counts = countTrickleSuccesses(rollout, spec, metric, stage.since);
   const { successes, failures, withProbes, requests, expected, scrapedMs, hasSeries } = counts;
   // Prometheus may not have found the pod yet, and a pod's first scrape may only give its starting values.

@@ -6,6 +6,7 @@ import type { ScrapeReading } from '../../../base/model/readings.ts';
 import { sumMatchingCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
+import { PROBES_PER_POD_PER_SECOND } from '../../../base/model/trickle.ts';
 import { isAbandonedStatus, isClientError } from '../../../base/promql/statuses.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { measureTimeSpan } from '../service/history.ts';
@@ -13,9 +14,6 @@ import { withAssumedProbesAsUsers } from './assumed-probes.ts';
 
 /** The canary answers once this many of its requests have succeeded. */
 export const MIN_TRICKLE_SUCCESSES = 6;
-
-/** Own counters may include the two default probes of a pod, and its scrapes. */
-const PROBES_PER_POD_MS = 0.3 / 1_000;
 
 export const sumSuccesses = (spec: EvidenceSpec, scrapes: readonly ScrapeReading[]) => {
   const isUnsuccessful = isPresetCheckEnabled(spec.signals, 'client-errors') ? isClientError : isAbandonedStatus;
@@ -26,8 +24,8 @@ export const sumSuccesses = (spec: EvidenceSpec, scrapes: readonly ScrapeReading
     sum.requests += requests;
     sum.failures += failed;
     sum.successes += Math.max(0, requests - failed - sumMatchingCounts(counts, isUnsuccessful));
-    sum.probes +=
-      spec.signals === undefined && pod !== null ? PROBES_PER_POD_MS * (to - from) : requests - scrape.requests;
+    const possibleProbes = (PROBES_PER_POD_PER_SECOND * (to - from)) / 1_000;
+    sum.probes += spec.signals === undefined && pod !== null ? possibleProbes : requests - scrape.requests;
   }
   return sum;
 };
@@ -41,7 +39,7 @@ export const countTrickleSuccesses = ({ plan }: Rollout, spec: EvidenceSpec, met
   const perSecond = stable.length === 0 ? 0 : (1_000 * sumSuccesses(spec, stable).successes) / measureTimeSpan(stable);
   const expected = (perSecond * weight * Math.max(0, until - Math.max(since, own[0]?.from ?? 0))) / 1_000;
   const { successes, probes, ...totals } = sumSuccesses(spec, own);
-  // With many pods, an allowance for probes that the app does not count could cancel out every user.
+  // With more pods than planned, an allowance for probes that the app does not count could cancel out every user.
   const responses = { successes: Math.max(0, successes - Math.min(probes, expected / 2)), withProbes: successes };
   return { ...totals, ...responses, expected, scrapedMs: until - since, hasSeries: own.length > 0 };
 };

@@ -1,8 +1,14 @@
 // Decides whether the first step begins with a trickle, and at which weight.
 
-import { isCountingResponses, isRouterWatch, type MetricSpec } from '../../../base/model/metric-spec.ts';
+import {
+  type EvidenceSpec,
+  isCountingResponses,
+  isRouterWatch,
+  type MetricSpec,
+} from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
+import { PROBES_PER_POD_PER_SECOND } from '../../../base/model/trickle.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { getMetricCalibration } from '../../analysis/verdicts.ts';
 
@@ -15,12 +21,14 @@ const MAX_RISE_ABOVE_MEAN = 5;
 /** A shorter step has no room for both a trickle and its own weight. */
 const MIN_INTERVAL_MS: Ms = 20_000;
 
-const canShowResponses = (spec: MetricSpec): boolean =>
+const canShowResponses = (spec: MetricSpec): spec is EvidenceSpec =>
   spec.kind !== 'measured' &&
   isCountingResponses(spec) &&
   (spec.countedWork ?? 'requests') === 'requests' &&
   spec.provider === undefined &&
   !spec.dryRun &&
+  // A trickle waits for data, which this user has allowed to be missing.
+  spec.onNoData !== 'ignore' &&
   !isRouterWatch(spec) &&
   !selectsSomeRoutes(spec);
 
@@ -46,9 +54,12 @@ export const planTrickle = (plan: Plan): NonNullable<Plan['trickle']> | null => 
   const { requestsPerSecond: mean = 0, latestRequestsPerSecond: latest = 0 } = history ?? {};
   const requestsPerSecond = Math.max(mean, Math.min(latest, MAX_RISE_ABOVE_MEAN * mean));
   const routedPerSecond = requestsPerSecond * (plan.serviceProfile?.routedShare ?? 1);
+  // Health probes that may pass for users must stay a minority, or they would hide that every user's request hangs.
+  const mayCountProbes = metric.signals?.areProbesAssumed ?? true;
+  const probesPerSecond = mayCountProbes ? PROBES_PER_POD_PER_SECOND * first.canaryReplicas : 0;
+  const tricklePerSecond = Math.max(REQUESTS_PER_SECOND, 2 * probesPerSecond);
   const { weightGranularity } = plan.capabilities;
   const weight =
-    weightGranularity *
-    Math.max(1, Math.floor((ALL_TRAFFIC * REQUESTS_PER_SECOND) / routedPerSecond / weightGranularity));
+    weightGranularity * Math.max(1, Math.floor((ALL_TRAFFIC * tricklePerSecond) / routedPerSecond / weightGranularity));
   return canTrickleWork(plan) && MIN_GAIN * weight <= first.weight ? { weight, metric: metric.name } : null;
 };
