@@ -18,6 +18,5 @@ test("hangs are caught by 20% if the canary is scraped before some of stable's p
 test('one recheck tells hangs from requests that bypass the route', async () => {
   const outcome = await runAnalysedRelease(getScenario('express/hangs-50%'), 2);
 
-  expect(outcome).toMatchObject({ reason: { cause: 'unanswered' }, rechecks: 1 });
-  expect(outcome.weight).toBeLessThanOrEqual(50);
+  expect(outcome).toMatchObject({ reason: { cause: 'unanswered' }, weight: 50, rechecks: 1 });
 });

@@ -14,8 +14,7 @@ test.each([
 test('holds the weight while a small fix might explain a slowdown', async () => {
   const outcome = await runAnalysedRelease(getScenario('2x-slower-with-a-small-fix'), 4);
 
-  expect(outcome).toMatchObject({ reason: { metric: 'traefik: latency' } });
-  expect(outcome.weight).toBeLessThanOrEqual(10);
+  expect(outcome).toMatchObject({ weight: 5, reason: { metric: 'traefik: latency' } });
 });
 
 test("advises `ignore-first` if the old version's fresh pods were not slow", async () => {
