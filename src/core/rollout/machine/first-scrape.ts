@@ -4,9 +4,10 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import { getStepBucketWaitMs } from '../../../base/model/provider-delay.ts';
-import { getMaxReturnMs } from '../../../base/model/recheck.ts';
+import { getMaxReturnMs, MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { getLastRecheckEnd } from '../../analysis/recheck.ts';
 import { countUnscrapedCanaryPods, getNewestScrapeTime, getVersionUnderTest } from '../../analysis/samples.ts';
 import { computeMinStepDuration } from '../../analysis/timing.ts';
 import { assessFullLoad, hasFailureRatioRisen } from '../../analysis/verdicts.ts';
@@ -98,9 +99,11 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
 
 /** Describes the wait at 100% for a problem that stopped in the last recheck. Returns null once it has stayed away. */
 export const describeWaitForProblemToReturn = (rollout: Rollout, now: Ms): string | null => {
-  const recheck = rollout.analysis.rechecks?.at(-1);
-  if (recheck?.outcome !== 'recovered' || rollout.control.skipsSteps) return null;
-  const mayReturn = now - (recheck.restoredAt ?? now) < getMaxReturnMs(rollout, recheck);
+  const recheck = rollout.analysis.rechecks?.findLast(({ outcome }) => outcome === 'recovered');
+  if (recheck === undefined || rollout.control.skipsSteps) return null;
+  // The step may have been paused or repeated before the problem came, which must not lengthen the wait.
+  const maxWaitMs = MAX_OVERLOAD_RETURN_MS + (rollout.record.steps.at(-1)?.intervalMs ?? 0);
+  const mayReturn = now - getLastRecheckEnd(rollout) < Math.min(maxWaitMs, getMaxReturnMs(rollout, recheck));
   return mayReturn && rollout.traffic.desired.canary === ALL_TRAFFIC
     ? 'the problem to return at full load, or to stay away'
     : null;
