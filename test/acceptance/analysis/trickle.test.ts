@@ -71,6 +71,12 @@ describe('a broken version', () => {
     expect([run.outputs['status'], listSetWeights(run.stdout).includes(5)], run.stdout).toEqual(['rolled-back', false]);
   });
 
+  test("harms no more requests with several canary pods if a router's metrics count them", async () => {
+    const { harmed } = await runAppScenario(getBusyScenario('500-for-all', { replicas: 80, exporter: 'istio' }), 1);
+
+    expect(harmed).toBeLessThanOrEqual(30);
+  });
+
   test('gets the first weight at once with `trickle: false`', async () => {
     const { run, harmed } = await runAppScenario(getBusyScenario('500-for-all', { inputs: { trickle: 'false' } }), 1);
 

@@ -39,7 +39,6 @@ export const countTrickleSuccesses = ({ plan }: Rollout, spec: EvidenceSpec, met
   const perSecond = stable.length === 0 ? 0 : (1_000 * sumSuccesses(spec, stable).successes) / measureTimeSpan(stable);
   const expected = (perSecond * weight * Math.max(0, until - Math.max(since, own[0]?.from ?? 0))) / 1_000;
   const { successes, probes, ...totals } = sumSuccesses(spec, own);
-  // With more pods than planned, an allowance for probes that the app does not count could cancel out every user.
-  const responses = { successes: Math.max(0, successes - Math.min(probes, expected / 2)), withProbes: successes };
+  const responses = { successes: Math.max(0, successes - probes), withProbes: successes };
   return { ...totals, ...responses, expected, scrapedMs: until - since, hasSeries: own.length > 0 };
 };

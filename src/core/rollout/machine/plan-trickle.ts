@@ -54,12 +54,12 @@ export const planTrickle = (plan: Plan): NonNullable<Plan['trickle']> | null => 
   const { requestsPerSecond: mean = 0, latestRequestsPerSecond: latest = 0 } = history ?? {};
   const requestsPerSecond = Math.max(mean, Math.min(latest, MAX_RISE_ABOVE_MEAN * mean));
   const routedPerSecond = requestsPerSecond * (plan.serviceProfile?.routedShare ?? 1);
-  // Health probes that may pass for users must stay a minority, or they would hide that every user's request hangs.
-  const mayCountProbes = metric.signals?.areProbesAssumed ?? true;
+  const mayCountProbes = metric.signals === undefined || metric.signals.areProbesAssumed === true;
   const probesPerSecond = mayCountProbes ? PROBES_PER_POD_PER_SECOND * first.canaryReplicas : 0;
-  const tricklePerSecond = Math.max(REQUESTS_PER_SECOND, 2 * probesPerSecond);
   const { weightGranularity } = plan.capabilities;
-  const weight =
-    weightGranularity * Math.max(1, Math.floor((ALL_TRAFFIC * tricklePerSecond) / routedPerSecond / weightGranularity));
+  const toWeightUnits = (perSecond: number): number => (ALL_TRAFFIC * perSecond) / routedPerSecond / weightGranularity;
+  // Health probes that may pass for users must stay a minority, or they would hide that every user's request hangs.
+  const minUnits = Math.max(1, Math.ceil(toWeightUnits(2 * probesPerSecond)));
+  const weight = weightGranularity * Math.max(minUnits, Math.floor(toWeightUnits(REQUESTS_PER_SECOND)));
   return canTrickleWork(plan) && MIN_GAIN * weight <= first.weight ? { weight, metric: metric.name } : null;
 };
