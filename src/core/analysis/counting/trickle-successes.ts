@@ -39,6 +39,8 @@ export const countTrickleSuccesses = ({ plan }: Rollout, spec: EvidenceSpec, met
   const perSecond = stable.length === 0 ? 0 : (1_000 * sumSuccesses(spec, stable).successes) / measureTimeSpan(stable);
   const expected = (perSecond * weight * Math.max(0, until - Math.max(since, own[0]?.from ?? 0))) / 1_000;
   const { successes, probes, ...totals } = sumSuccesses(spec, own);
-  const responses = { successes: Math.max(0, successes - probes), withProbes: successes };
+  // The trickle outnumbers only the probes of the planned pods. A router's counters may come from more pods of its own.
+  const podShare = Math.min(1, (plan.steps[0]?.canaryReplicas ?? 1) / new Set(own.map(({ pod }) => pod)).size);
+  const responses = { successes: Math.max(0, successes - podShare * probes), withProbes: successes };
   return { ...totals, ...responses, expected, scrapedMs: until - since, hasSeries: own.length > 0 };
 };

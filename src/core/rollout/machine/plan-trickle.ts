@@ -54,7 +54,7 @@ export const planTrickle = (plan: Plan): NonNullable<Plan['trickle']> | null => 
   const { requestsPerSecond: mean = 0, latestRequestsPerSecond: latest = 0 } = history ?? {};
   const requestsPerSecond = Math.max(mean, Math.min(latest, MAX_RISE_ABOVE_MEAN * mean));
   const routedPerSecond = requestsPerSecond * (plan.serviceProfile?.routedShare ?? 1);
-  const mayCountProbes = metric.signals === undefined || metric.signals.areProbesAssumed === true;
+  const mayCountProbes = metric.signals?.probes.some(({ route }) => route === null) ?? true;
   const probesPerSecond = mayCountProbes ? PROBES_PER_POD_PER_SECOND * first.canaryReplicas : 0;
   const { weightGranularity } = plan.capabilities;
   const toWeightUnits = (perSecond: number): number => (ALL_TRAFFIC * perSecond) / routedPerSecond / weightGranularity;
