@@ -14,6 +14,8 @@ import { getMetricCalibration } from '../../analysis/verdicts.ts';
 
 /** A broken canary keeps its trickle for about one scrape interval, which at 30 s then harms fewer than 30 requests. */
 const REQUESTS_PER_SECOND = 0.8;
+/** Health probes that may pass for users must be few, or they would hide that every user's request hangs. */
+const REQUESTS_PER_PROBE = { aim: 3, min: 2 } as const;
 /** A trickle is skipped unless the first weight sends the canary at least this multiple of its requests. */
 const MIN_GAIN = 2;
 /** A higher rate in the last scrape may be a burst, after which the trickle would be too thin to show a hang. */
@@ -58,8 +60,8 @@ export const planTrickle = (plan: Plan): NonNullable<Plan['trickle']> | null => 
   const probesPerSecond = mayCountProbes ? PROBES_PER_POD_PER_SECOND * first.canaryReplicas : 0;
   const { weightGranularity } = plan.capabilities;
   const toWeightUnits = (perSecond: number): number => (ALL_TRAFFIC * perSecond) / routedPerSecond / weightGranularity;
-  // Health probes that may pass for users must stay a minority, or they would hide that every user's request hangs.
-  const minUnits = Math.max(1, Math.ceil(toWeightUnits(2 * probesPerSecond)));
-  const weight = weightGranularity * Math.max(minUnits, Math.floor(toWeightUnits(REQUESTS_PER_SECOND)));
+  const minUnits = Math.max(1, Math.ceil(toWeightUnits(REQUESTS_PER_PROBE.min * probesPerSecond)));
+  const aimPerSecond = Math.max(REQUESTS_PER_SECOND, REQUESTS_PER_PROBE.aim * probesPerSecond);
+  const weight = weightGranularity * Math.max(minUnits, Math.floor(toWeightUnits(aimPerSecond)));
   return canTrickleWork(plan) && MIN_GAIN * weight <= first.weight ? { weight, metric: metric.name } : null;
 };
