@@ -39,7 +39,9 @@ const findMissedWarmUp = (canary: readonly number[], oldVersion: readonly number
   const hasOldVersionImproved =
     MIN_LAG * measureHalves(oldVersion, groups, groups).change <= Math.min(1.05, own.change);
   const isSlower = own.last >= RELEVANT_SLOWDOWN.factor * measureHalves(oldVersion, groups, canary.length).last;
-  return own.change >= MAX_IMPROVED_SHARE && hasOldVersionImproved && isSlower ? own.last : null;
+  // A pod whose latency rises may be overloaded, as the old version would be too. Other rules analyse that.
+  const isFlat = own.change >= MAX_IMPROVED_SHARE && own.change <= 1 / MAX_IMPROVED_SHARE;
+  return isFlat && hasOldVersionImproved && isSlower ? own.last : null;
 };
 
 export const hasCanaryMissedWarmUp = ({ canaryExtraLatency = [], warmUp }: Control): boolean =>
@@ -64,6 +66,8 @@ const isRelevant = (spec: EvidenceSpec, { latencyProfiles }: MetricState, factor
 
 /** Fails a canary whose slowness a warm-up excuses, if it lacks the improvement of that warm-up. */
 export const checkWarmUpEnds: Check = (rollout, spec, metric) => {
+  // All requests of one scrape get its mean latency, so one or two scrapes of a busy pod look flat.
+  if (Object.values(metric.podHistory?.periodsByPod ?? {}).every((periods) => periods.length <= 2)) return null;
   const canary = measureWarmUp('latency', metric)?.extraLatency ?? [];
   const factor = findMissedWarmUp(canary, getKnownWarmUp(rollout).extraLatency);
   if (factor === null || !isRelevant(spec, metric, factor) || measureRepairedShares(rollout).size > 0) return null;
