@@ -1,5 +1,5 @@
 # The CLI as a container image, for a hook Job, the sweep's CronJob and the watchdog. It only copies files, so one
-# machine builds it for every architecture. test/e2e/real-node/dockerfile.ts reads this file too.
+# machine builds it for every architecture.
 FROM registry.k8s.io/kubectl:v1.34.3 AS kubectl
 
 # Alpine has the `sh` and `sleep` that the watchdog needs.

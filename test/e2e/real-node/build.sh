@@ -2,7 +2,7 @@
 # Downloads the node's binaries and builds the image layers. Both go into the cache of test/e2e/stack.
 #
 #   build.sh                  everything
-#   build.sh runtime express  only these steps: `runtime` is the node's binaries, `helm` is Helm, the others are image layers
+#   build.sh runtime express  only these steps: `runtime` is the node's binaries, `helm` and `buildah` are tools, the others are image layers
 #
 # A step is skipped while its stamp (a hash of its pins, its function and its app's files) is current.
 set -euo pipefail
@@ -56,6 +56,8 @@ step_helm() {
   conda_program kubernetes-helm "$HELM3" "$CACHE/helm3/helm"
   conda_program kubernetes-helm "$HELM4" "$CACHE/helm4/helm"
 }
+
+step_buildah() { require buildah buildah; }
 
 # The steps below fill their working folder as a root file system. `layer` adds the shared libraries and writes the tar.
 layer() {
@@ -209,7 +211,7 @@ stamp_of() {
   } | sha256sum | cut -d' ' -f1
 }
 
-(($#)) || set -- runtime helm base kubectl traefik prometheus nodejs client express otel fastapi django spring podinfo \
+(($#)) || set -- runtime helm buildah base kubectl traefik prometheus nodejs client express otel fastapi django spring podinfo \
   grpc redis redis-worker caddy
 "$HERE/../stack/build.sh" kubernetes gatewayapi traefik traefikcrds
 [[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { BIN } from '../stack/settings.ts';
-import { buildDockerfileImage } from './dockerfile.ts';
+import { pushDockerfileImage } from './dockerfile.ts';
 
 const OCI = 'application/vnd.oci.image';
 
@@ -20,7 +20,7 @@ interface ImageRecipe {
 const IMAGES = {
   pause: { layers: [], command: ['sh', '-c', 'trap exit TERM INT; sleep 2147483647 & wait'], tags: ['1'] },
   kubectl: { layers: ['kubectl'], command: ['sh'], tags: ['1'] },
-  // The repository's Dockerfile adds the files and the settings of this image.
+  // The repository's Dockerfile builds this image. The layers replace its base image.
   cli: { layers: ['nodejs'], command: [], tags: ['1'] },
   traefik: { layers: ['traefik'], command: ['traefik'], tags: ['1'] },
   prometheus: { layers: ['prometheus'], command: ['prometheus'], tags: ['1'] },
@@ -127,13 +127,12 @@ const pushTag = async (
   image: ImageRecipe,
   layers: readonly Descriptor[],
   tag: string,
-  ownConfig?: object,
 ): Promise<string> => {
   const env = ['PATH=/usr/local/bin:/usr/bin:/bin', `VERSION=${tag}`, `FAULT=${tag}`];
   const imageConfig = {
     architecture: 'amd64',
     os: 'linux',
-    config: ownConfig ?? { Cmd: image.command, WorkingDir: '/app', Env: env },
+    config: { Cmd: image.command, WorkingDir: '/app', Env: env },
     rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
   };
   const config = await pushBlob(repository, Buffer.from(JSON.stringify(imageConfig)), `${OCI}.config.v1+json`);
@@ -162,16 +161,17 @@ export interface PushedImages {
 export const pushImages = async (registry: string, names: readonly ImageName[]): Promise<PushedImages> => {
   const digests = new Map<string, string>();
   for (const name of names) {
+    if (name === 'cli') {
+      digests.set(name, await pushDockerfileImage(`${registry}/${name}:1`));
+      continue;
+    }
     const repository = new URL(`http://${registry}/v2/${getImagePath(name)}/`);
     const layers: Descriptor[] = [];
     for (const layer of listImageLayers([name])) {
       const tar = fs.readFileSync(join(BIN, 'real-node/layers', `${layer}.tar`));
       layers.push(await pushBlob(repository, tar, `${OCI}.layer.v1.tar`));
     }
-    const built = name === 'cli' ? buildDockerfileImage() : null;
-    if (built !== null) layers.push(await pushBlob(repository, built.layer, `${OCI}.layer.v1.tar`));
-    for (const tag of IMAGES[name].tags)
-      digests.set(name, await pushTag(repository, IMAGES[name], layers, tag, built?.config));
+    for (const tag of IMAGES[name].tags) digests.set(name, await pushTag(repository, IMAGES[name], layers, tag));
   }
   return {
     registry,

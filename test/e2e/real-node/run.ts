@@ -60,9 +60,10 @@ const buildAndRunCases = ({ cases, isBuildOnly, isServing, logs, cluster }: Opti
   if (!isBuildOnly) pinBundleCopy();
   const apps: readonly ImageName[] = isServing ? ['podinfo'] : listCaseImages(cases);
   const layers = listImageLayers([...PLATFORM_IMAGES, ...apps]);
-  execFileSync(resolveSiblingFile('build.sh'), [...(cluster === null ? ['runtime'] : []), 'helm', ...layers], {
-    stdio: 'inherit',
-  });
+  const tools = ['helm'];
+  if (cluster === null) tools.push('runtime');
+  if (cases.some(({ needsCliImage }) => needsCliImage)) tools.push('buildah');
+  execFileSync(resolveSiblingFile('build.sh'), [...tools, ...layers], { stdio: 'inherit' });
   if (isBuildOnly) return;
   const playArgs = [
     resolveSiblingFile(isServing ? 'serve.ts' : 'play.ts'),
