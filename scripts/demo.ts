@@ -1,5 +1,6 @@
-// `npm run demo` runs examples/gateway-api twice: with a good version, and with one that breaks a single URL path. The
-// cluster, Prometheus, GitHub and users are simulated in this process, in virtual time.
+// `npm run demo` runs examples/gateway-api twice: with a good version and the README's preset, and with a version that
+// breaks a single URL path and the README's queries. The cluster, Prometheus, GitHub and users are simulated in this
+// process, in virtual time.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -7,24 +8,27 @@ import { formatCount } from '../src/base/util/format.ts';
 import { runAction } from '../src/front-ends/action/program.ts';
 import { startActionProcess } from '../src/front-ends/action/start.ts';
 import { markdownToPlainText } from '../src/report/plain-text.ts';
+import { readReadmeMetrics } from '../test/e2e/harness/readme.ts';
 import type { Scenario } from '../test/sandbox/app/scenario.ts';
-import { readExample } from '../test/sandbox/examples/folder.ts';
+import { type Example, readExample } from '../test/sandbox/examples/folder.ts';
 import { EXAMPLE_COMMIT, runWithExample } from '../test/sandbox/examples/run-example.ts';
 import { buildPushEvent } from '../test/sandbox/github/events.ts';
 import { startVirtualTime } from '../test/sandbox/virtual/index.ts';
 
 const REPORTS_FOLDER = join(import.meta.dirname, '../demo-reports');
-const FIRST_TABLE = /(?:^\|.*\n)+/m;
+const STEP_TABLE = /^\|.* Weight \|.*\n(?:\|.*\n)+/m;
 
 interface DemoRelease extends Scenario {
   readonly title: string;
+  readonly metrics: string;
 }
 
 const RELEASES: readonly DemoRelease[] = [
-  { name: 'good', title: 'A good version', expect: 'promoted' },
+  { name: 'good', title: 'A good version', metrics: readReadmeMetrics('preset:'), expect: 'promoted' },
   {
     name: 'broken-route',
     title: 'A version that returns 500 on /checkout, which is 2% of all requests',
+    metrics: readReadmeMetrics('query:'),
     expect: 'rolled-back',
     change: ({ route }, { isNew }) => (isNew && route === '/checkout' ? { code: 500, harmed: true } : null),
   },
@@ -32,8 +36,15 @@ const RELEASES: readonly DemoRelease[] = [
 
 const printLine = (line: string): void => console.log(line);
 
+const readExampleWithMetrics = (metrics: string): Example => {
+  const example = readExample('gateway-api');
+  for (const { jobs } of example.workflows)
+    for (const step of Object.values(jobs).flatMap(({ steps }) => steps)) Object.assign(step.with ?? {}, { metrics });
+  return example;
+};
+
 const runDemoRelease = (release: DemoRelease): Promise<void> =>
-  runWithExample(readExample('gateway-api'), release, async ({ trigger, app }) => {
+  runWithExample(readExampleWithMetrics(release.metrics), release, async ({ trigger, app }) => {
     const before = app.totals();
     const [run] = await trigger(buildPushEvent(EXAMPLE_COMMIT), { onLine: printLine });
     const { users, harmed } = app.totals();
@@ -41,7 +52,7 @@ const runDemoRelease = (release: DemoRelease): Promise<void> =>
     if (run === undefined || status !== release.expect) throw new Error(`Expected ${release.expect}, got ${status}`);
     const report = join(REPORTS_FOLDER, `${release.name}.md`);
     writeFileSync(report, run.summary);
-    printLine(`\n${markdownToPlainText(FIRST_TABLE.exec(run.summary)?.[0] ?? '')}\n`);
+    printLine(`\n${markdownToPlainText(STEP_TABLE.exec(run.summary)?.[0] ?? '')}\n`);
     const requests = `${formatCount(harmed)} of ${formatCount(users - before.users)}`;
     printLine(`The new version broke ${requests} requests that would otherwise have worked.`);
     printLine(`Report: ${relative(process.cwd(), report)}`);
@@ -53,6 +64,7 @@ printLine('The app has 3 pods, gets 50 requests/s, and usually fails 0.5% of the
 const virtual = await startVirtualTime(() => runAction(startActionProcess()));
 for (const [index, release] of RELEASES.entries()) {
   printLine(`\n━━ ${index + 1}/${RELEASES.length}: ${release.title} ━━\n`);
+  printLine(`metrics: |\n${release.metrics.replaceAll(/^(?=.)/gm, '  ')}`);
   await virtual.restart(1);
   await virtual.during(() => runDemoRelease(release));
 }

@@ -1,8 +1,5 @@
 // Releases with the README's two queries. Each case has a twin with `preset: auto`, on the same app and traffic.
-import fs from 'node:fs';
-import { join } from 'node:path';
-import { parse } from 'yaml';
-import { getValueAtPath } from '../harness/json.ts';
+import { readReadmeMetrics } from '../harness/readme.ts';
 import { formatAlignedTable } from '../harness/table.ts';
 import {
   expectAllServedByVersion,
@@ -17,15 +14,8 @@ import type { CaseNamespace, ObservedRelease } from './scene.ts';
 /** The README's limit on p99. */
 const MAX_DURATION_MS = 500;
 
-/** Reads `metrics` from the README's example with queries. FastAPI has the HTTP status in `status` instead of `code`. */
-const readReadmeQueries = (): string => {
-  const readme = fs.readFileSync(join(import.meta.dirname, '../../../README.md'), 'utf8');
-  const example = readme.match(/(?<=^```yaml\n).*?(?=^```)/gms)?.find((block) => block.includes('query:'));
-  const document: unknown = parse(example ?? '');
-  const metrics = getValueAtPath(document, 'with', 'metrics');
-  if (typeof metrics !== 'string') throw new Error('README.md has no example with `query:` in `metrics: |`');
-  return metrics.replace('code=~', 'status=~');
-};
+/** FastAPI has the HTTP status in `status` instead of `code`. */
+const readReadmeQueries = (): string => readReadmeMetrics('query:').replace('code=~', 'status=~');
 
 const expectReportedCount = (
   { claim }: CaseNamespace,
