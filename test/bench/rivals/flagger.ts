@@ -1,111 +1,94 @@
-import { getStringAtPath } from '../../e2e/harness/json.ts';
+import { getArrayAtPath, getStringAtPath } from '../../e2e/harness/json.ts';
 import { apiPaths } from '../../e2e/harness/kube.ts';
-import { buildImageRef } from '../../e2e/harness/objects.ts';
 import { deployShop, type SuiteContext } from '../../e2e/harness/shop.ts';
+import { applyStackObjects } from '../../e2e/stack/meshes/mesh.ts';
 import { PROMETHEUS_URL } from '../../e2e/stack/settings.ts';
-import {
-  applyObjectsServerSide,
-  build2xxShareQuery,
-  buildContenderDeployment,
-  CONTENDER_APP_NAME,
-  CONTENDER_PLAN,
-  type Contender,
-  type ContenderOutcome,
-  type ContenderVerdict,
-  patchWorkloadImage,
-  pollUntilNonNull,
-  type SuccessDefinition,
-} from './contender.ts';
+import { APP_NAME, buildStableDeployment, GATEWAY, getAppHost, setImageTag } from './app.ts';
+import { type Contender, type ContenderOutcome, pollOutcome } from './contender.ts';
+import { buildTunedChecks } from './tuned-checks.ts';
 
-const METRIC_BY_SUCCESS: Readonly<Record<SuccessDefinition, object>> = {
-  'not-5xx': { name: 'request-success-rate' },
-  '2xx': { name: 'success', templateRef: { name: 'success' } },
-};
+const API_VERSION = 'flagger.app/v1beta1';
 
-/** The primary's pods have one more part in their names, so the pattern matches only the canary's. */
-const build2xxMetricTemplate = (namespace: string): object => ({
-  apiVersion: 'flagger.app/v1beta1',
-  kind: 'MetricTemplate',
-  metadata: { name: 'success', namespace },
-  spec: {
-    provider: { type: 'prometheus', address: PROMETHEUS_URL },
-    query: `100 * (${build2xxShareQuery(`namespace="${namespace}",pod=~"${CONTENDER_APP_NAME}-[0-9a-z]+-[0-9a-z]+"`)})`,
-  },
-});
-
-/**
- * A threshold of 1 and an interval of 10 s are Flagger's minimums, and it raises lower values. The metric for
- * `not-5xx` is Flagger's built-in success rate.
- */
-const buildFlaggerCanary = (namespace: string, success: SuccessDefinition): object => ({
-  apiVersion: 'flagger.app/v1beta1',
+const buildCanary = (namespace: string, analysis: object): object => ({
+  apiVersion: API_VERSION,
   kind: 'Canary',
-  metadata: { name: CONTENDER_APP_NAME, namespace },
+  metadata: { name: APP_NAME, namespace },
   spec: {
-    provider: 'gatewayapi:v1',
-    targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: CONTENDER_APP_NAME },
+    provider: 'istio',
+    targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: APP_NAME },
     progressDeadlineSeconds: 60,
-    service: {
-      port: 80,
-      targetPort: 8080,
-      hosts: [`${namespace}.example`],
-      gatewayRefs: [{ name: 'canary-gateway', namespace: 'default' }],
-    },
-    analysis: {
-      interval: `${CONTENDER_PLAN.stepSeconds}s`,
-      threshold: 1,
-      stepWeights: [...CONTENDER_PLAN.weights],
-      metrics: [
-        {
-          ...METRIC_BY_SUCCESS[success],
-          interval: `${CONTENDER_PLAN.stepSeconds}s`,
-          thresholdRange: { min: CONTENDER_PLAN.leastSuccessPercent },
-        },
-      ],
-    },
+    service: { port: 80, targetPort: 8080, gateways: [GATEWAY], hosts: [getAppHost(namespace)] },
+    analysis,
   },
 });
 
-const VERDICT_BY_PHASE: Readonly<Record<string, ContenderVerdict>> = { Succeeded: 'promoted', Failed: 'rolled-back' };
+/** The analysis of Flagger's Istio tutorial (docs/gitbook/tutorials/istio-progressive-delivery.md), without webhooks. */
+const buildDocumentedObjects = (namespace: string): readonly object[] => [
+  buildCanary(namespace, {
+    interval: '1m',
+    threshold: 5,
+    maxWeight: 50,
+    stepWeight: 10,
+    metrics: [
+      { name: 'request-success-rate', thresholdRange: { min: 99 }, interval: '1m' },
+      { name: 'request-duration', thresholdRange: { max: 500 }, interval: '30s' },
+    ],
+  }),
+];
+
+/** Flagger checks once for each step. Many small steps let it check at every scrape, and still watch for five minutes. */
+const buildTunedObjects = (namespace: string): readonly object[] => {
+  const checks = buildTunedChecks(namespace);
+  const templates = checks.map(({ name, query }) => ({
+    apiVersion: API_VERSION,
+    kind: 'MetricTemplate',
+    metadata: { name, namespace },
+    spec: { provider: { type: 'prometheus', address: PROMETHEUS_URL }, query },
+  }));
+  const canary = buildCanary(namespace, {
+    interval: '15s',
+    threshold: 1,
+    stepWeights: [1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 20, 25, 30, 35, 40, 45, 50, 60, 70, 80],
+    metrics: checks.map(({ name, max }) => ({ name, templateRef: { name }, interval: '1m', thresholdRange: { max } })),
+  });
+  return [...templates, canary];
+};
 
 const readCanaryPhase = async ({ kube }: SuiteContext, namespace: string): Promise<string> =>
   getStringAtPath(
-    await kube.get(`/apis/flagger.app/v1beta1/namespaces/${namespace}/canaries/${CONTENDER_APP_NAME}`),
+    await kube.get(`/apis/${API_VERSION}/namespaces/${namespace}/canaries/${APP_NAME}`),
     'status',
     'phase',
   );
 
-const releaseWithFlagger = async (
-  context: SuiteContext,
-  namespace: string,
-  version: string,
-): Promise<ContenderOutcome> => {
-  await patchWorkloadImage(
-    context,
-    `${apiPaths.deployments(namespace)}/${CONTENDER_APP_NAME}`,
-    buildImageRef(CONTENDER_APP_NAME, version),
-  );
-  const readPhase = (): Promise<string> => readCanaryPhase(context, namespace);
-  // The Canary keeps the previous release's phase until Flagger notices the new image.
-  const started = await pollUntilNonNull(60_000, async () => ((await readPhase()) === 'Progressing' ? true : null));
-  if (started === null) return { verdict: 'no verdict', reason: 'Flagger did not start the release' };
-  const verdict = await pollUntilNonNull(
-    CONTENDER_PLAN.longestMs,
-    async () => VERDICT_BY_PHASE[await readPhase()] ?? null,
-  );
-  return { verdict: verdict ?? 'no verdict', reason: verdict === null ? `still ${await readPhase()}` : '' };
+/** A Canary's status has no reason, but its events name the check that failed. */
+const readLastFailedCheck = async ({ kube }: SuiteContext, namespace: string): Promise<string> =>
+  getArrayAtPath(await kube.get(`/api/v1/namespaces/${namespace}/events`), 'items')
+    .map((event) => getStringAtPath(event, 'message'))
+    .findLast((message) => message.startsWith('Halt')) ?? '';
+
+const readOutcome = async (context: SuiteContext, namespace: string): Promise<ContenderOutcome | null> => {
+  const phase = await readCanaryPhase(context, namespace);
+  if (phase === 'Failed') return { verdict: 'rolled-back', reason: await readLastFailedCheck(context, namespace) };
+  return phase === 'Succeeded' ? { verdict: 'promoted', reason: '' } : null;
 };
 
-export const createFlaggerContender = (success: SuccessDefinition = 'not-5xx'): Contender => ({
-  name: `Flagger 1.44.0, threshold 1, 10 s${success === '2xx' ? ', 2xx query' : ''}`,
-  key: success === '2xx' ? 'flagger-2xx' : 'flagger',
+const createFlaggerContender = (key: string, name: string, buildObjects: typeof buildTunedObjects): Contender => ({
+  key,
+  name,
   install: async (context, namespace) => {
-    const app = buildContenderDeployment(namespace);
-    const shop = await deployShop(context, namespace, [app]);
-    if (success === '2xx') await applyObjectsServerSide(context, [build2xxMetricTemplate(namespace)]);
-    await applyObjectsServerSide(context, [buildFlaggerCanary(namespace, success)]);
-    const isReady = async (): Promise<boolean> => (await readCanaryPhase(context, namespace)) === 'Initialized';
-    await context.kube.until(`Flagger to take over ${namespace}`, isReady, 120_000);
-    return { host: shop.host, release: (version) => releaseWithFlagger(context, namespace, version) };
+    await deployShop(context, namespace, [buildStableDeployment(namespace)]);
+    await applyStackObjects(context.stack, buildObjects(namespace));
+    const isInitialized = async (): Promise<boolean> => (await readCanaryPhase(context, namespace)) === 'Initialized';
+    await context.kube.until(`Flagger to take over ${namespace}`, isInitialized, 300_000);
+  },
+  release: async (context, namespace, tag) => {
+    await setImageTag(context, `${apiPaths.deployments(namespace)}/${APP_NAME}`, tag);
+    return pollOutcome(() => readOutcome(context, namespace));
   },
 });
+
+export const FLAGGER_CONTENDERS: readonly Contender[] = [
+  createFlaggerContender('flagger', 'Flagger, documented', buildDocumentedObjects),
+  createFlaggerContender('flagger-tuned', 'Flagger, tuned', buildTunedObjects),
+];

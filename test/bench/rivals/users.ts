@@ -1,74 +1,46 @@
-import { createGatewayHttpSender, waitUntilAppResponds } from '../../e2e/harness/traffic.ts';
+import { createPortHttpSender, waitUntilAppResponds } from '../../e2e/harness/traffic.ts';
 import { startOpenLoopLoad } from '../../e2e/stack/load.ts';
-import type { LoadReport } from '../../e2e/stack/tally.ts';
-import { CONTENDER_RPS, type InstalledContenderApp } from './contender.ts';
+import { PORT } from '../../e2e/stack/settings.ts';
+import type { TimedResponse } from '../../e2e/stack/tally.ts';
+import { type AppVersion, getAppHost, STABLE_TAG } from './app.ts';
 
-/** The responses that users received from one version. */
-export interface VersionResponseStats {
-  readonly answers: number;
-  readonly failed: number;
-  /** The time from the first request that the version answered to the last. */
-  readonly exposedMs: number;
+/** What the users of one app saw. The last two figures show whether the machine kept up. */
+export interface UserReport {
+  /** The requests that the new version failed, left unanswered or answered slowly. */
+  readonly harmed: number;
+  /** The other requests that no pod answered. */
+  readonly lost: number;
+  readonly sentPerSecond: number;
+  readonly stableP99Ms: number;
 }
 
-export interface ContenderTraffic {
-  /** Counts the requests that time out from now on as this version's, because they have no response to name it. */
-  blameTimeoutsOn(version: string): void;
-  of(version: string): VersionResponseStats;
-  /**
-   * Returns the number of requests so far that no pod answered, because the proxy rejected them or the connection
-   * broke.
-   */
-  lost(): number;
-  end(): Promise<LoadReport>;
-}
-
-interface ResponseCount {
-  answers: number;
-  failed: number;
-  first: number;
-  last: number;
-}
-
-const NO_VERSION = 'none';
 /** The senders give up after 10 s. Their timer may fire slightly early. */
 const MIN_TIMEOUT_MS = 9_900;
 
-/** Waits until the host responds, and then sends it traffic until `end` is called. */
-export const startContenderTraffic = async (
-  { host, sender = createGatewayHttpSender(host) }: Pick<InstalledContenderApp, 'host' | 'sender'>,
-  seed: string,
-): Promise<ContenderTraffic> => {
+const isHarmedBy = ({ key, tag }: AppVersion, { version, code, sentAt, endedAt }: TimedResponse): boolean => {
+  // A request that hangs has no response that could name its version.
+  if (key === 'hangs') return code === 0 && endedAt - sentAt >= MIN_TIMEOUT_MS;
+  return version === tag && (key === 'slow' || code !== 200);
+};
+
+/** Waits until the app responds, and then sends it requests through Istio until the returned function is called. */
+export const startUsers = async (
+  namespace: string,
+  version: AppVersion,
+  rps: number,
+): Promise<() => Promise<UserReport>> => {
+  const sender = createPortHttpSender(PORT.istioGateway, getAppHost(namespace));
   await waitUntilAppResponds(sender);
-  const counts = new Map<string, ResponseCount>();
-  let releasedVersion = NO_VERSION;
-  const load = startOpenLoopLoad({
-    sender,
-    rps: CONTENDER_RPS,
-    seconds: 24 * 3600,
-    seed,
-    onAnswer: ({ version: responder, code, sentAt, endedAt }) => {
-      const version = code === 0 && endedAt - sentAt >= MIN_TIMEOUT_MS ? releasedVersion : responder;
-      const count = counts.get(version) ?? { answers: 0, failed: 0, first: sentAt, last: sentAt };
-      counts.set(version, count);
-      count.answers += 1;
-      if (code !== 200) count.failed += 1;
-      count.first = Math.min(count.first, sentAt);
-      count.last = Math.max(count.last, sentAt);
-    },
-  });
-  return {
-    blameTimeoutsOn: (version) => {
-      releasedVersion = version;
-    },
-    of: (version) => {
-      const { answers, failed, first, last } = counts.get(version) ?? { answers: 0, failed: 0, first: 0, last: 0 };
-      return { answers, failed, exposedMs: last - first };
-    },
-    lost: () => counts.get(NO_VERSION)?.failed ?? 0,
-    end: () => {
-      load.stop();
-      return load.report;
-    },
+  let [harmed, lost] = [0, 0];
+  const onAnswer = (response: TimedResponse): void => {
+    if (isHarmedBy(version, response)) harmed += 1;
+    else if (response.version === 'none') lost += 1;
+  };
+  // A version that hangs keeps every request open until its timeout.
+  const load = startOpenLoopLoad({ sender, rps, seconds: 3600, seed: namespace, inFlight: 20 * rps, onAnswer });
+  return async () => {
+    load.stop();
+    const report = await load.report;
+    return { harmed, lost, sentPerSecond: report.rps, stableP99Ms: report.versions[STABLE_TAG]?.p99Ms ?? 0 };
   };
 };

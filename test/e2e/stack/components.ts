@@ -12,7 +12,6 @@ import {
   getStackKubeconfigPath,
   POD_NETWORK,
   PORT,
-  SCRAPE_INTERVAL,
   SERVICE_NETWORK,
   STACK_SOURCE_FOLDER,
   type StackFolders,
@@ -108,8 +107,8 @@ export const startPodFarm = (processes: ProcessSupervisor, folders: StackFolders
  * Makes each pod a separate scrape target, as in a cluster. The pod farm lists the targets, because Debian builds
  * Prometheus without Kubernetes discovery.
  */
-const buildPrometheusConfig = (folders: StackFolders): object => ({
-  global: { scrape_interval: SCRAPE_INTERVAL, scrape_timeout: SCRAPE_INTERVAL },
+const buildPrometheusConfig = (folders: StackFolders, scrapeInterval: string): object => ({
+  global: { scrape_interval: scrapeInterval, scrape_timeout: scrapeInterval },
   scrape_configs: [
     {
       job_name: 'pods',
@@ -121,10 +120,10 @@ const buildPrometheusConfig = (folders: StackFolders): object => ({
   ],
 });
 
-export const startPrometheus = (processes: ProcessSupervisor, folders: StackFolders): void => {
+export const startPrometheus = (processes: ProcessSupervisor, folders: StackFolders, scrapeInterval: string): void => {
   const { run, data } = folders;
   createTargetsFolder(folders);
-  fs.writeFileSync(join(run, 'prometheus.yml'), JSON.stringify(buildPrometheusConfig(folders)));
+  fs.writeFileSync(join(run, 'prometheus.yml'), JSON.stringify(buildPrometheusConfig(folders, scrapeInterval)));
   processes.start('prometheus', 'prometheus', [
     `--config.file=${join(run, 'prometheus.yml')}`,
     `--storage.tsdb.path=${join(data, 'prometheus')}`,

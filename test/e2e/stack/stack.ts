@@ -32,6 +32,7 @@ import {
   getStackKubeconfigPath,
   PORT,
   PROMETHEUS_URL,
+  SCRAPE_INTERVAL,
   type StackFolders,
 } from './settings.ts';
 
@@ -104,10 +105,10 @@ const startDataPlane = async (
   folders: StackFolders,
   seed: string,
   kubectl: Stack['kubectl'],
-  extraCrdFolders: readonly string[],
+  { definitions: extraCrdFolders = [], scrapeInterval = SCRAPE_INTERVAL }: StackOptions,
 ): Promise<void> => {
   startPodFarm(processes, folders, seed);
-  startPrometheus(processes, folders);
+  startPrometheus(processes, folders, scrapeInterval);
   // The CRDs are installed before Traefik starts, because it watches only the kinds that exist then.
   const definitions = ['gatewayapi', 'gatewayapi-l4', 'traefik', ...extraCrdFolders].flatMap((name) => [
     '-f',
@@ -132,13 +133,14 @@ const startDataPlane = async (
 export interface StackOptions {
   /** Extra CRDs to install before Traefik starts, by the name of their manifests folder. */
   readonly definitions?: readonly string[];
+  readonly scrapeInterval?: string;
 }
 
 /**
  * Starts all components, and resolves when they are ready. It must be called inside the namespaces of
  * `enterLinuxNamespace`.
  */
-export const startStack = async (seed: string, { definitions = [] }: StackOptions = {}): Promise<Stack> => {
+export const startStack = async (seed: string, options: StackOptions = {}): Promise<Stack> => {
   if (!fs.existsSync(join(BIN, 'traefik'))) throw new Error('build the components first: test/e2e/stack/build.sh');
   const folders = createStackFolders();
   const processes = createProcessSupervisor(join(folders.run, 'logs'));
@@ -156,7 +158,7 @@ export const startStack = async (seed: string, { definitions = [] }: StackOption
   });
   try {
     const tokens = await startControlPlane(processes, folders);
-    await startDataPlane(processes, folders, seed, kubectl, definitions);
+    await startDataPlane(processes, folders, seed, kubectl, options);
     const token = tokens.get('harness') ?? '';
     const certificate = readApiServerCertificate(folders);
     return { folders, kubeconfig, auditLog: getAuditLogPath(folders), certificate, token, processes, kubectl, stop };

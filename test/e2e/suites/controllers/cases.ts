@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CONTENDER_APP_NAME } from '../../../bench/rivals/contender.ts';
 import type { ActionInputs, ActionRun, RunningAction } from '../../harness/action.ts';
 import { getStringAtPath, getValueAtPath } from '../../harness/json.ts';
 import { buildImageRef } from '../../harness/objects.ts';
@@ -7,6 +6,7 @@ import { HTTP_METRICS } from '../../harness/shop.ts';
 import { isShareWithinTolerance, measureVersionShare } from '../../harness/traffic.ts';
 import { startRivalController } from '../../stack/rivals.ts';
 import { PROMETHEUS_URL } from '../../stack/settings.ts';
+import { APP_NAME } from './app.ts';
 import type { ControllerLane } from './lane.ts';
 
 export interface ControllerCase {
@@ -21,7 +21,7 @@ export interface ControllerCase {
 }
 
 const startControllerRelease = (lane: ControllerLane, version: string, extraInputs: ActionInputs = {}): RunningAction =>
-  lane.startAction({ image: buildImageRef(CONTENDER_APP_NAME, version), ...extraInputs });
+  lane.startAction({ image: buildImageRef(APP_NAME, version), ...extraInputs });
 const runCommandJob = (lane: ControllerLane, command: string): Promise<ActionRun> => lane.startAction({ command }).done;
 const waitInLane = (lane: ControllerLane, label: string, condition: () => boolean | Promise<boolean>): Promise<void> =>
   lane.context.kube.until(`${label} in ${lane.namespace}`, async () => condition(), 150_000);
