@@ -76,7 +76,8 @@ describe.concurrent('a release that fails requests', () => {
     'returns traffic to stable with the first write of a rollback',
     inShop({ post: true, rps: 200 }, async (shop) => {
       // In a short step, the canary would be scaled for the next weight before the verdict.
-      const release = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '60s' });
+      const inputs = { image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '60s', trickle: 'false' };
+      const release = await shop.release(inputs);
       const writes = shop.cluster
         .writes()
         .filter(({ resource }) => !['configmaps', 'leases', 'events'].includes(resource));
