@@ -118,7 +118,8 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   hasUncountedCanaryGap(metric) ||
   rollout.reason?.metric === LOGS_METRIC_NAME ||
   rollout.reason?.cause === 'not-scraped' ||
-  // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.
+  // The canary keeps its traffic after a run has halted or lost the lock, and that run no longer counts.
+  (rollout.phase === 'halted' && (rollout.traffic.verified?.canary ?? 0) > 0) ||
   rollout.reason?.code === 'lock-lost' ||
   (rollout.reason?.code === 'metric-no-data' && metric.total.canary.requests === 0) ||
   // Under Flagger or Argo Rollouts, each job counts from its own start.

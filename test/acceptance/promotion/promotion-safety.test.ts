@@ -265,7 +265,7 @@ test(
     const token = shop.cluster.token('deployer', [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }]);
     const run = startShopRelease(
       shop,
-      { ...TWO_STEP_INPUTS, interval: '30s', trickle: 'false', kubeconfig: shop.cluster.kubeconfig(token) },
+      { ...TWO_STEP_INPUTS, interval: '30s', kubeconfig: shop.cluster.kubeconfig(token) },
       buildNumberedRun(42),
     );
     await run.waitForLogLine(HOLDING_WEIGHT);
