@@ -54,7 +54,7 @@ const controlSchema = z.object({
   requestsPerSecond: countSchema.exactOptional(),
   /** Only version 1.1.0 reads and writes this field. */
   oldestPodRequests: countSchema.exactOptional(),
-  /** The node of all the canary's pods, which their successors avoid. Unset if they were on several nodes. */
+  /** The node that the next pods avoid. It ran the canary's oldest pod, which gave most of the evidence. */
   node: textSchema.exactOptional(),
   /** When the canary Deployment began to change to the old version. */
   deployedAt: instantSchema.exactOptional(),

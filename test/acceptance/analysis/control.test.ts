@@ -41,7 +41,7 @@ describe('a symptom that any new pod may have', () => {
   test("repeats the step on another node, and keeps that preference out of stable's template", () =>
     runWithRealisticApp(getScenario('slow-node-2x', { ...ONE_ROUTE, inputs: { weights: '20' } }), 1, async (app) => {
       const before = getPodSpec(app, 'checkout');
-      const outcome = await app.release({ trickle: 'false' });
+      const outcome = await app.release();
 
       expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
       expect(countControls(outcome.run.stdout)).toBeGreaterThan(0);

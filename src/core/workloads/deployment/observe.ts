@@ -252,9 +252,11 @@ const listContainerImages = (deployment: Deployment): readonly ContainerImage[] 
 const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: VersionRole): boolean =>
   role === 'canary' && target.existingCanary !== null && !hasReleasedVersion(deployment, target);
 
-const findOnlyNode = (pods: readonly KubeObject[]): Pick<VersionStatus, 'nodeName'> => {
-  const [nodeName, ...others] = new Set(pods.map((pod) => getPodSpec(pod).nodeName));
-  return nodeName === undefined || others.length > 0 ? {} : { nodeName };
+const findNodeOfOldestPod = (pods: readonly KubeObject[]): Pick<VersionStatus, 'nodeName'> => {
+  const getCreationTime = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
+  const [oldest] = pods.toSorted((a, b) => getCreationTime(a).localeCompare(getCreationTime(b)));
+  const nodeName = oldest && getPodSpec(oldest).nodeName;
+  return nodeName === undefined ? {} : { nodeName };
 };
 
 /**
@@ -284,7 +286,7 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
     ...(restartFreeHash !== templateHash && { restartFreeHash }),
     ...(role === 'stable' && hasReleasedVersion(deployment, target) && { hasNewVersion: true }),
     ...(role === 'canary' && runsControl(deployment) && { isControl: true }),
-    ...(role === 'canary' && findOnlyNode(pods)),
+    ...(role === 'canary' && findNodeOfOldestPod(pods)),
     ...(role === 'canary' && hasCachedPodList(cache, target) && describeClusterTrouble(deployment, pods, trouble)),
     images: listContainerImages(deployment),
     ...summarizeRunningImages(cache, target, role),
