@@ -42,13 +42,13 @@ export const buildCommandInputs = (command: string, overrides: StepInputs = {}):
   ...overrides,
 });
 
-export const listLiveAppPods = (shop: Shop, app: string) =>
+export const listLiveAppPods = (shop: Pick<Shop, 'cluster'>, app: string) =>
   shop.cluster
     .list('v1', 'Pod', 'shop')
     .filter(({ metadata }) => metadata.labels?.['app'] === app && metadata.deletionTimestamp === undefined);
 
 /** Simulates a node drain: evicts the app's pods, whose replacements take `startMs` to start. */
-export const evictAppPods = (shop: Shop, app: string, startMs: number): void => {
+export const evictAppPods = (shop: Pick<Shop, 'cluster'>, app: string, startMs: number): void => {
   shop.cluster.pace.startDelayMs = startMs;
   const evictionCondition = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
   for (const pod of listLiveAppPods(shop, app)) {

@@ -40,17 +40,18 @@ export const measureSlowdownOfUpdatedStable = (metric: MetricState): number => {
 };
 
 const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Control): SymptomLevel | null => {
-  const { canary, measured } = control;
-  const periods = listPodHistories(metric).flat();
+  // A finding that a recheck has dismissed must return in new requests.
+  const since = rollout.analysis.rechecks?.findLast(({ outcome }) => outcome !== null)?.startedAt ?? 0;
+  const periods = listPodHistories(metric).flatMap((history) => history.filter(({ from }) => from >= since));
   const requests = sumPeriods(periods, 'requests');
   if (requests < FIRST_REQUESTS) return null;
   const warmUp = getKnownWarmUp(rollout);
   const allowed = 1 + sumBy(periods, (period) => computeLatencyAllowance(warmUp, period)) / requests;
   // A warm-up is measured on few requests too, which adds to the error.
-  const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (measured?.requests ?? 0);
-  const significantFactor = computeSignificantFactor(requests, warmUpRequests);
+  const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (control.measured?.requests ?? 0);
+  const minFactor = Math.max(computeSignificantFactor(requests, warmUpRequests), RELEVANT_SLOWDOWN.factor);
   // The pods must also be nearer to the first ones than to the allowed latency.
-  const minLevel = allowed * Math.max(significantFactor, RELEVANT_SLOWDOWN.factor, Math.sqrt(canary.level / allowed));
+  const minLevel = allowed * Math.max(minFactor, Math.sqrt(control.canary.level / allowed));
   const level = computeRelativeLatency(periods);
   return level >= minLevel ? { level, requests } : null;
 };

@@ -1,5 +1,6 @@
 // Starts and ends a recheck, in which the canary's weight is 0 to see whether a symptom follows the weight.
 
+import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import {
   type Doubt,
@@ -65,8 +66,11 @@ const isNewVersionAtFault = (rollout: Rollout, recheck: Recheck, earlier: readon
   if (recheck.outcome !== 'recovered') return recheck.outcome === 'stopped';
   const { metric } = recheck.rollbackReason;
   const previous = earlier.findLast(({ rollbackReason }) => rollbackReason.metric === metric);
-  const returnedAfterMs = recheck.startedAt - (earlier.at(-1)?.restoredAt ?? 0);
   if (previous?.outcome !== 'recovered') return false;
+  const lastBreak = listPeriodsWithoutCanary(rollout.analysis).findLast(
+    ({ startedAt }) => startedAt < recheck.startedAt,
+  );
+  const returnedAfterMs = recheck.startedAt - (lastBreak?.restoredAt ?? 0);
   return returnedAfterMs <= getMaxReturnMs(rollout, previous) + 2 * rollout.plan.timings.counterIntervalMs;
 };
 

@@ -1,0 +1,46 @@
+// At full load, an outside incident counts against the canary alone. So a finding must return when the weight does.
+import { expect, test } from 'vitest';
+import type { Change } from '../../sandbox/app/faults.ts';
+import { runWithRealisticApp } from '../../sandbox/app/release.ts';
+import { evictAppPods } from '../harness/lifecycle.ts';
+import { CONTROL_START_LINE, getScenario } from '../harness/realistic-scenarios.ts';
+
+const SERVICE = { rps: 20, replicas: 1, routes: [{ name: '/api', share: 1, ms: 40 }], inputs: { weights: '20' } };
+const RECHECK_LINE = /Rechecking at weight 0/;
+const FULL_LOAD_LINE = /Analysing the canary at full load/;
+
+const countRechecks = (log: string) => log.split('\n').filter((line) => RECHECK_LINE.test(line)).length;
+
+test('a slowdown after a control that ends during its recheck does not return with the old requests', () => {
+  let slowdown = 2;
+  let wasRechecked = false;
+  const change: Change = ({ ms }, { isNew }) => (isNew ? { ms: slowdown * ms } : null);
+  const onLine = (line: string) => {
+    wasRechecked ||= RECHECK_LINE.test(line);
+    if (wasRechecked || CONTROL_START_LINE.test(line)) slowdown = 1;
+    else if (FULL_LOAD_LINE.test(line)) slowdown = 4;
+  };
+  return runWithRealisticApp(getScenario('equal', { ...SERVICE, change }), 1, async (app) => {
+    const { run } = await app.release({}, { onLine });
+
+    expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['promoted', 1]);
+  });
+});
+
+test('an eviction does not use up the time in which a returning fault is blamed', () => {
+  let fullLoads = 0;
+  // The second full load ends with the eviction, before the fault has returned.
+  const change: Change = (_, { isNew, random }) =>
+    isNew && fullLoads !== 0 && fullLoads !== 2 && random() < 0.3 ? { code: 500 } : null;
+  return runWithRealisticApp(getScenario('equal', { ...SERVICE, change }), 1, async (app) => {
+    const onLine = (line: string) => {
+      if (!FULL_LOAD_LINE.test(line)) return;
+      fullLoads += 1;
+      if (fullLoads === 2) setTimeout(() => evictAppPods(app.sandbox, 'checkout-canary', 400_000), 5_000);
+    };
+    const { run } = await app.release({ 'ready-timeout': '10m' }, { onLine });
+
+    expect(run.stdout).toContain('EvictionByEvictionAPI');
+    expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['rolled-back', 2]);
+  });
+});
