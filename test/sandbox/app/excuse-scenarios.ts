@@ -19,9 +19,8 @@ import {
   warmUpByRequests,
 } from './faults.ts';
 import { type Scenario, STATUS_HANGS } from './scenario.ts';
+import { JVM, SERVICE } from './services.ts';
 
-const SERVICE = { rps: 20, errorRate: 0.002 } as const;
-const JVM = { ...SERVICE, exporter: 'spring' } as const;
 const BLUE_GREEN = { ...JVM, inputs: { weights: '', strategy: 'blue-green' } } as const;
 const KEEPS_STABLE = { ...JVM, inputs: { 'keep-stable': '10m' } } as const;
 const NOT_PLAIN_GREEN = /^###.*(?:rolled back|⚠️)/m;

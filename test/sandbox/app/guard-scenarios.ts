@@ -17,9 +17,8 @@ import {
   warmUpByRequests,
 } from './faults.ts';
 import { type Scenario, STATUS_HANGS } from './scenario.ts';
+import { BUSY_SERVICE, SERVICE } from './services.ts';
 
-const SERVICE = { rps: 20, errorRate: 0.002 } as const;
-const BUSY_SERVICE = { rps: 300, errorRate: 0.002 } as const;
 const PODS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 
 const countFailures = (matcher: string) => ({

@@ -18,9 +18,8 @@ import {
 } from './faults.ts';
 import { halveEveryTenMinutes } from './more-scenarios.ts';
 import { type Scenario, STATUS_HANGS } from './scenario.ts';
+import { JVM, SERVICE } from './services.ts';
 
-const SERVICE = { rps: 20, errorRate: 0.002 } as const;
-const JVM = { ...SERVICE, exporter: 'spring' } as const;
 /** All traffic keeps the only pod 70% busy when it is warm, so a cold one cannot serve it. */
 const BUSY_POD = {
   ...SERVICE,
