@@ -23,6 +23,13 @@ describe('a warm-up', () => {
     expect(harmed).toBeLessThan(500);
   });
 
+  test('does not excuse a canary that gets slower', async () => {
+    const { status, harmed } = await release('cache-never-hits-and-gets-slower');
+
+    expect(status).toBe('rolled-back');
+    expect(harmed).toBeLessThan(500);
+  });
+
   test('is named in the headline if it has not ended, and the control did not improve either', async () => {
     const { status, headline } = await release('never-warms-up-5rps');
 

@@ -90,6 +90,11 @@ export const EXCUSE_SCENARIOS: readonly Scenario[] = [
       earlierRelease: { change: fillLocalCache },
     },
   ),
+  buildBadRelease(
+    'cache-never-hits-and-gets-slower',
+    ({ ms }, { isNew, served }) => (isNew ? { ms: ms + 150 + 100 * Math.min(1, served / 150), harmed: true } : null),
+    { ...SERVICE, earlierRelease: { change: fillLocalCache } },
+  ),
   buildBadRelease('2x-slower-after-a-long-warm-up', chainChanges(warmUpByRequests(1500), beTwiceAsSlow), {
     ...JVM,
     earlierRelease: { change: warmUpByRequests(1500) },

@@ -39,9 +39,7 @@ const findMissedWarmUp = (canary: readonly number[], oldVersion: readonly number
   const hasOldVersionImproved =
     MIN_LAG * measureHalves(oldVersion, groups, groups).change <= Math.min(1.05, own.change);
   const isSlower = own.last >= RELEVANT_SLOWDOWN.factor * measureHalves(oldVersion, groups, canary.length).last;
-  // A pod whose latency rises may be overloaded, as the old version would be too. Other rules analyse that.
-  const isFlat = own.change >= MAX_IMPROVED_SHARE && own.change <= 1 / MAX_IMPROVED_SHARE;
-  return isFlat && hasOldVersionImproved && isSlower ? own.last : null;
+  return own.change >= MAX_IMPROVED_SHARE && hasOldVersionImproved && isSlower ? own.last : null;
 };
 
 export const hasCanaryMissedWarmUp = ({ canaryExtraLatency = [], warmUp }: Control): boolean =>
