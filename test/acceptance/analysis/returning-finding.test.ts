@@ -15,12 +15,19 @@ test('a slowdown after a control that ends during its recheck does not return wi
   let slowdown = 2;
   let wasRechecked = false;
   const change: Change = ({ ms }, { isNew }) => (isNew ? { ms: slowdown * ms } : null);
-  const onLine = (line: string) => {
-    wasRechecked ||= RECHECK_LINE.test(line);
-    if (wasRechecked || CONTROL_START_LINE.test(line)) slowdown = 1;
-    else if (FULL_LOAD_LINE.test(line)) slowdown = 4;
+  const endSlowdown = () => {
+    slowdown = 1;
   };
-  return runWithRealisticApp(getScenario('equal', { ...SERVICE, change }), 1, async (app) => {
+  const onLine = (line: string) => {
+    if (wasRechecked) return;
+    if (CONTROL_START_LINE.test(line)) slowdown = 1;
+    if (FULL_LOAD_LINE.test(line)) slowdown = 4;
+    wasRechecked = RECHECK_LINE.test(line);
+    // The slowdown outlasts the router's delay, in which the canary still has all traffic.
+    if (wasRechecked) setTimeout(endSlowdown, 12_000);
+  };
+  return runWithRealisticApp(getScenario('equal', { ...SERVICE, change, scrapeSeconds: 10 }), 1, async (app) => {
+    Object.assign(app.sandbox.cluster.pace, { routeApplyDelayMs: 10_000, routeStatusDelayMs: 10_000 });
     const { run } = await app.release({}, { onLine });
 
     expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['promoted', 1]);
