@@ -64,7 +64,7 @@ const versionStatusSchema = z.object({
   hasNewVersion: flagSchema,
   /** True if the canary Deployment has the old version's template, as a control. */
   isControl: flagSchema,
-  /** The node of the canary's oldest pod. Unset if the pods were not read. */
+  /** The node of the canary's oldest pods. Unset if they are on several nodes, or if the pods were not read. */
   nodeName: textSchema.exactOptional(),
   images: z.array(containerImageSchema).max(100),
   ...imageDigestsSchema.shape,

@@ -54,7 +54,7 @@ const controlSchema = z.object({
   requestsPerSecond: countSchema.exactOptional(),
   /** Only version 1.1.0 reads and writes this field. */
   oldestPodRequests: countSchema.exactOptional(),
-  /** The node that the next pods avoid. It ran the canary's oldest pod, which gave most of the evidence. */
+  /** The node that the next pods avoid. It ran the canary's oldest pods, which gave most of the evidence. */
   node: textSchema.exactOptional(),
   /** When the canary Deployment began to change to the old version. */
   deployedAt: instantSchema.exactOptional(),

@@ -10,7 +10,7 @@ import { getControllerUid } from '../../../base/kube/owned.ts';
 import { hashPodTemplate, hashWithoutRestarts, hasReleasedVersion } from '../../../base/kube/pod-template.ts';
 import { describeLossOfPods, listPodTroubles, type PodTrouble } from '../../../base/kube/pod-trouble.ts';
 import { getPodWarningsRef } from '../../../base/kube/pod-warnings.ts';
-import { getPodSpec, listContainerStatuses, listObjectItems } from '../../../base/kube/pods.ts';
+import { getPodSpec, hasPodFinished, listContainerStatuses, listObjectItems } from '../../../base/kube/pods.ts';
 import { createListRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { buildRestartFingerprintsByPod } from '../../../base/kube/restart-fingerprints.ts';
 import { getServiceSelector } from '../../../base/kube/selecting.ts';
@@ -19,7 +19,7 @@ import type { VersionStatus } from '../../../base/model/observation.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asRecordArray, asString, toCanonicalJson } from '../../../base/util/shape.ts';
-import type { VersionRole } from '../../../base/util/units.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { runsControl } from './canary/control.ts';
 import {
   findCurrentReplicaSet,
@@ -252,11 +252,16 @@ const listContainerImages = (deployment: Deployment): readonly ContainerImage[] 
 const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: VersionRole): boolean =>
   role === 'canary' && target.existingCanary !== null && !hasReleasedVersion(deployment, target);
 
-const findNodeOfOldestPod = (pods: readonly KubeObject[]): Pick<VersionStatus, 'nodeName'> => {
-  const getCreationTime = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
-  const [oldest] = pods.toSorted((a, b) => getCreationTime(a).localeCompare(getCreationTime(b)));
-  const nodeName = oldest && getPodSpec(oldest).nodeName;
-  return nodeName === undefined ? {} : { nodeName };
+const MAX_JOINT_START_MS: Ms = 5_000;
+
+/** Pods that were started together count as equally old, so they give a node only if they share it. */
+const findNodeOfOldestPods = (pods: readonly KubeObject[]): Pick<VersionStatus, 'nodeName'> => {
+  const livePods = pods.filter((pod) => pod.metadata.deletionTimestamp === undefined && !hasPodFinished(pod));
+  const getCreationTime = ({ metadata }: KubeObject): Ms => Date.parse(metadata.creationTimestamp ?? '');
+  const firstCreatedAt = Math.min(...livePods.map(getCreationTime));
+  const oldestPods = livePods.filter((pod) => getCreationTime(pod) - firstCreatedAt <= MAX_JOINT_START_MS);
+  const [nodeName, ...others] = new Set(oldestPods.map((pod) => getPodSpec(pod).nodeName));
+  return nodeName === undefined || others.length > 0 ? {} : { nodeName };
 };
 
 /**
@@ -286,7 +291,7 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
     ...(restartFreeHash !== templateHash && { restartFreeHash }),
     ...(role === 'stable' && hasReleasedVersion(deployment, target) && { hasNewVersion: true }),
     ...(role === 'canary' && runsControl(deployment) && { isControl: true }),
-    ...(role === 'canary' && findNodeOfOldestPod(pods)),
+    ...(role === 'canary' && findNodeOfOldestPods(pods)),
     ...(role === 'canary' && hasCachedPodList(cache, target) && describeClusterTrouble(deployment, pods, trouble)),
     images: listContainerImages(deployment),
     ...summarizeRunningImages(cache, target, role),

@@ -377,3 +377,24 @@ describe("the reason why a version's pods are not ready", () => {
     }
   });
 });
+
+describe("the node that the canary's next pods avoid", () => {
+  const buildPod = (nodeName: string, second: string, metadata = {}) => ({
+    ...buildOwnedPod(CANARY_SET, nodeName, {
+      metadata: { creationTimestamp: `2026-01-01T10:00:${second}Z`, ...metadata },
+    }),
+    spec: { nodeName },
+  });
+
+  test.each([
+    ["is the oldest pod's", [buildPod('late', '30'), buildPod('early', '00')], 'early'],
+    ['is unknown for pods that started together', [buildPod('first', '00'), buildPod('second', '01')], undefined],
+    [
+      "is not a deleted pod's",
+      [buildPod('gone', '00', { deletionTimestamp: '2026-01-01T10:01:00Z' }), buildPod('live', '30')],
+      'live',
+    ],
+  ])('%s', (_, pods, node) => {
+    expect(observeVersions([STABLE, CANARY, CANARY_SET, ...pods]).canary?.nodeName).toBe(node);
+  });
+});
