@@ -1,6 +1,6 @@
 // Runs a control. A finding that fresh pods or their node may have caused is not the new version's fault yet. So fresh
 // pods of the old version take the canary's place, and show what a warm-up costs. New canary pods then repeat the step,
-// on another node if there is one.
+// and avoid the node of the first ones.
 
 import { isSameImageId } from '../../../base/kube/image-id.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
@@ -47,7 +47,9 @@ const startControlIfNeeded = (rollout: Rollout, reason: Reason, now: Ms): Rollou
     degradedLevel: 0,
     healthyLevel: 0,
   };
-  return startRecheck(rollout, { doubt, rollbackReason: reason, control }, now);
+  // The node is read before the drain, which deletes the pods with `route: replicas`.
+  const node = rollout.observation?.canary?.nodeName;
+  return startRecheck(rollout, { doubt, rollbackReason: reason, control: { ...control, ...(node && { node }) } }, now);
 };
 
 /** Starts a control or a recheck if a failure may have another cause than the new version. Otherwise returns null. */
@@ -121,10 +123,8 @@ export const withControlResultInReason = ({ analysis }: Rollout, reason: Reason)
 };
 
 const deployControl = (rollout: Rollout, { control, metric }: ControlledMetric, now: Ms): Rollout => {
-  const node = rollout.observation?.canary?.nodeName;
   const deployed = updateControl(rollout, {
     deployedAt: now,
-    ...(node !== undefined && { node }),
     ...(control.symptom === 'slowness' && recordCanaryWarmUp(metric)),
   });
   return enterStageByName(deployed, 'control-start', now);
