@@ -41,8 +41,8 @@ export const measureSlowdownOfUpdatedStable = (metric: MetricState): number => {
 
 const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Control): SymptomLevel | null => {
   // A finding that a recheck has dismissed must return in requests that came after the weight did.
-  const recheck = rollout.analysis.rechecks?.findLast(({ outcome }) => outcome !== null);
-  const since = recheck === undefined || recheck.control !== undefined ? 0 : (recheck.restoredAt ?? Infinity);
+  const recheck = rollout.analysis.rechecks?.findLast((each) => each.outcome !== null && each.control === undefined);
+  const since = recheck === undefined ? 0 : (recheck.restoredAt ?? Infinity);
   const periods = listPodHistories(metric).flatMap((history) => history.filter(({ from }) => from >= since));
   const requests = sumPeriods(periods, 'requests');
   if (requests < FIRST_REQUESTS) return null;
