@@ -1,7 +1,7 @@
 // At full load, an outside incident counts against the canary alone. So a finding must return when the weight does.
 import { expect, test } from 'vitest';
-import type { Change } from '../../sandbox/app/faults.ts';
-import { runWithRealisticApp } from '../../sandbox/app/release.ts';
+import { type Change, chainChanges, fillLocalCache } from '../../sandbox/app/faults.ts';
+import { runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
 import { evictAppPods } from '../harness/lifecycle.ts';
 import { CONTROL_START_LINE, getScenario } from '../harness/realistic-scenarios.ts';
 
@@ -32,6 +32,25 @@ test('a slowdown after a control that ends during its recheck does not return wi
 
     expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['promoted', 1]);
   });
+});
+
+test('a slow incident at full load must also return after a control', async () => {
+  let startedAt: number | undefined;
+  const slowDownFor15s: Change = ({ ms }, { isNew, newShare, age }) => {
+    if (isNew && newShare > 0.97) startedAt ??= age;
+    return startedAt !== undefined && age < startedAt + 15 ? { ms: 10 * ms } : null;
+  };
+  const scenario = getScenario('equal', {
+    ...SERVICE,
+    rps: 30,
+    inputs: { weights: '20, 50, 80' },
+    change: chainChanges(fillLocalCache, slowDownFor15s),
+    earlierRelease: { change: fillLocalCache },
+  });
+  const { run } = await runAppScenario(scenario, 1);
+
+  expect(run.stdout).toMatch(CONTROL_START_LINE);
+  expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['promoted', 1]);
 });
 
 test('an eviction does not use up the time in which a returning fault is blamed', () => {

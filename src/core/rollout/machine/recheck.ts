@@ -39,7 +39,9 @@ export const startRecheck = (
   const recheck: Recheck = { ...finding, startedAt: now, outcome: null, restoredAt: null, baseline: null };
   const rechecks = [...(rollout.analysis.rechecks ?? []), recheck];
   // While the canary scales up for the promotion, it still has the last step's weight. That step is then repeated.
-  const phase = rollout.traffic.desired.canary < ALL_TRAFFIC ? 'progressing' : rollout.phase;
+  // A recheck that follows a control starts at weight 0, and keeps the control's phase.
+  const hasStepWeight = rollout.traffic.desired.canary < ALL_TRAFFIC && !hasStageFlag(rollout.stage, 'isRecheck');
+  const phase = hasStepWeight ? 'progressing' : rollout.phase;
   return enterStageByName(
     dropCancellableEffects(updateRollout(rollout, { phase, analysis: { rechecks } })),
     finding.control === undefined ? 'recheck' : 'control-drain',
