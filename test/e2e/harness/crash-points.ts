@@ -82,12 +82,16 @@ export const buildCrashSiteByIndex = (scenario: string, index: number, when: 'be
   crash: { isAt: (write) => write.index === index, when },
 });
 
-/** Builds a crash site just before a stage's first write, not counting state writes. */
-export const buildCrashSiteByStage = (scenario: string, stage: string): CrashSite => ({
+/** Builds a crash site at a stage's first write, not counting state writes. */
+export const buildCrashSiteByStage = (
+  scenario: string,
+  stage: string,
+  when: 'before' | 'after' = 'before',
+): CrashSite => ({
   name: `${scenario} · ${stage}`,
   scenario,
   isPastPointOfNoReturn: isPastPointOfNoReturn({ stage }),
-  crash: { isAt: (write) => !isStateWrite(write) && write.stage.startsWith(stage), when: 'before' },
+  crash: { isAt: (write) => !isStateWrite(write) && write.stage.startsWith(stage), when },
 });
 
 /** Fills in a crash site's name and `isPastPointOfNoReturn` from the write at which the run was actually killed. */

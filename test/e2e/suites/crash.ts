@@ -38,7 +38,8 @@ const MAX_LIVE_RUNS_SHORT_FORM = 4;
 const FAILING_SCENARIO: CrashScenario = {
   name: 'failing',
   version: '2.0-bad50',
-  inputs: { weights: '50', interval: '20s' },
+  // A trickle would stop this version before its weight, and so spare the users of a killed run.
+  inputs: { weights: '50', interval: '20s', trickle: 'false' },
   signal: null,
 };
 const CANCELLED_SCENARIO: CrashScenario = {
@@ -95,6 +96,12 @@ const planRollbackCrashes = (
       return pickRoundRobin(applicable, index + offset).map((recovery) => ({ site, recovery }));
     });
 
+/** The kill that harms most users: the bad version has just got its weight, and keeps it until the recovery. */
+const planWorstCrashes = (recoveries: readonly RecoveryMethod[]): readonly PlannedCrash[] => {
+  const site = buildCrashSiteByStage('failing', 'progressing/shift to 50', 'after');
+  return recoveries.map((recovery) => ({ site, recovery }));
+};
+
 const discoverCrashPoints = async (
   context: SuiteContext,
   scenario: CrashScenario,
@@ -121,6 +128,7 @@ const planFullFormCrashes = async (
   ]);
   const entries = [
     ...planGoodReleaseCrashes(good, recoveries),
+    ...planWorstCrashes(recoveries),
     ...planRollbackCrashes(failing, recoveries, 0),
     ...planRollbackCrashes(cancelled, recoveries, 1),
   ];
@@ -276,6 +284,10 @@ const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly Fin
     claims.note(
       `${recovery}: time from the kill until one version has all traffic, if it was split`,
       formatDurationSpread(splitDurations),
+    );
+    claims.note(
+      `${recovery}: the most requests that the bad version failed after a kill`,
+      Math.max(0, ...recoveryRows.map(({ failedCanaryRequests }) => failedCanaryRequests)),
     );
     claims.note(
       `${recovery}: time from the kill to the end of cleanup`,
