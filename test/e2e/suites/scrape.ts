@@ -25,7 +25,8 @@ const METRICS = `
   failures: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}
 `;
 
-const TRAEFIK_SERVICE_PATTERN = 'httproute-{{namespace}}-.+-svc-{{namespace}}-{{service}}-[0-9]+@kubernetesgateway';
+/** The stack's Traefik is older than 3.7.6, which changed these names. */
+const TRAEFIK_SERVICE_PATTERN = '{{namespace}}-{{service}}-http-[0-9]+@kubernetesgateway';
 const ROUTER_METRICS = `
 - name: errors
   requests: traefik_service_requests_total{service=~"${TRAEFIK_SERVICE_PATTERN}"}
