@@ -47,16 +47,20 @@ export const waitWhileActionRuns = async (
 
 export const getCurrentWeight = (weights: WeightWatch): number => weights.held().at(-1)?.weight ?? 0;
 
-/** Resolves in the middle of the first step, when the canary has served a request in the last second. */
+/**
+ * Resolves in the middle of the first step, when the canary has served a request in the last second. It waits out the
+ * trickle, whose requests are too rare to show when the traffic stops.
+ */
 export const waitForFirstStepTraffic = async (
   context: SuiteContext,
   action: RunningAction,
   { opened, weights }: PreparedRelease,
+  stepWeight: number,
 ): Promise<void> =>
   waitWhileActionRuns(context, action, 'traffic in the first step', async () => {
     const { weight, from } = weights.held().at(-1) ?? { weight: 0, from: 0 };
     const lastCanaryRequestAt = opened.traffic.answers.findLast(({ version }) => version === NEW_VERSION)?.sentAt ?? 0;
-    return weight > 0 && Date.now() - from > 4000 && Date.now() - lastCanaryRequestAt < 1000;
+    return weight >= stepWeight && Date.now() - from > 4000 && Date.now() - lastCanaryRequestAt < 1000;
   });
 
 /** Runs the post step with the state that the main step saved, and asserts that there was such state. */

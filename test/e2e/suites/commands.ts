@@ -85,7 +85,7 @@ const runPauseResumePromoteCase = async (context: SuiteContext): Promise<void> =
   const release = await prepareWatchedRelease(context, 'steered');
   const { opened, weights } = release;
   const action = startAction({ ...release.inputs, weights: '10, 50', interval: '60s' }, context.github.url);
-  await waitForFirstStepTraffic(context, action, release);
+  await waitForFirstStepTraffic(context, action, release, 0.1);
   const commandWatch = await watchHandledCommands(context, 'steered');
   const latencies: number[] = [];
   for (let index = 0; index < (context.full ? SAMPLE_COUNT : 2); index += 1) {
@@ -127,8 +127,8 @@ const runPauseResumePromoteCase = async (context: SuiteContext): Promise<void> =
 const measureAbortLatency = async (context: SuiteContext, namespace: string): Promise<number> => {
   const release = await prepareWatchedRelease(context, namespace);
   const { opened, weights } = release;
-  const action = startAction({ ...release.inputs, interval: '60s' }, context.github.url);
-  await waitForFirstStepTraffic(context, action, release);
+  const action = startAction({ ...release.inputs, weights: '50', interval: '60s' }, context.github.url);
+  await waitForFirstStepTraffic(context, action, release, 0.5);
   const sentAt = Date.now();
   await annotateStateWithCommand(context.kube, namespace, 'abort');
   const run = await action.done;

@@ -87,7 +87,7 @@ const runCancelDuringStep = async (
   const { opened, weights } = release;
   const inputs = { ...release.inputs, ...LONG_STEP_INPUTS };
   const action = startAction(inputs, context.github.url);
-  await waitForFirstStepTraffic(context, action, release);
+  await waitForFirstStepTraffic(context, action, release, 0.5);
   const signalledAt = Date.now();
   const mainRun = await send(action);
   const postRun = await runPostStep(context, inputs, mainRun);
@@ -239,7 +239,7 @@ const runOnCancelKeepCase = async (context: SuiteContext): Promise<void> => {
   const { opened, weights } = release;
   const inputs: ActionInputs = { ...release.inputs, ...LONG_STEP_INPUTS, 'on-cancel': 'keep' };
   const action = startAction(inputs, context.github.url);
-  await waitForFirstStepTraffic(context, action, release);
+  await waitForFirstStepTraffic(context, action, release, 0.5);
   const mainRun = await action.cancel();
   const postRun = await runPostStep(context, inputs, mainRun);
   expectRunStatus(context, mainRun, 'paused', 'cancelled', 0);
