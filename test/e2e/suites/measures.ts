@@ -276,7 +276,10 @@ export const measuresSuite: E2eSuite = {
   releases: 2,
   run: async (context) => {
     const folder = dirname(BUNDLE);
-    const size = fs.readdirSync(folder).reduce((sum, file) => sum + fs.statSync(join(folder, file)).size, 0);
+    const actionFiles = fs
+      .readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((file) => !file.startsWith('cli'));
+    const size = actionFiles.reduce((sum, file) => sum + fs.statSync(join(folder, file)).size, 0);
     const measured = `${(size / 2 ** 20).toFixed(2)} MB`;
     context.claims.claim('the bundle is at most 7 MB', size <= MAX_BUNDLE_BYTES, measured);
     await measureAllVariants(context, MEASUREMENT_PLANS[context.full ? 'full' : 'short']);
