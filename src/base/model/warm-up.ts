@@ -8,6 +8,9 @@ import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts'
 export const FIRST_REQUESTS = 10;
 export const MAX_AGE_GROUPS = 20;
 
+/** Returns a pod's age at the end of this many age groups. */
+export const getAgeAfterGroups = (groups: number): number => FIRST_REQUESTS * 2 ** (groups - 1);
+
 export const warmUpSchema = z.object({
   /**
    * How much longer a request takes than on stable, as a multiple of stable's mean, for each age group of a pod that

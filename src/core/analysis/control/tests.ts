@@ -6,7 +6,7 @@ import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
-import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { FIRST_REQUESTS, getAgeAfterGroups } from '../../../base/model/warm-up.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
@@ -83,7 +83,8 @@ const slownessTest: ControlTest = {
 
 /** Returns the canary's latency as a multiple of what its control's warm-up allows. */
 export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_UP }: Control): number => {
-  const requests = Math.max(1, canary.requests);
+  // A control may run out of time before it is as old as the canary. Its warm-up is not taken to end there.
+  const requests = Math.max(1, Math.min(canary.requests, getAgeAfterGroups(warmUp.extraLatency.length)));
   const allowedLevel = 1 + computeLatencyAllowance(warmUp, { age: 0, requests }) / requests;
   return symptom === 'slowness' ? canary.level / allowedLevel : 1;
 };

@@ -21,6 +21,16 @@ import { isUnnamedPod, listPodHistories, sumPeriods } from './pod-history.ts';
 /** No two pods warm up alike, so a pod may have this multiple of the measured warm-up. */
 const WARM_UP_MARGIN = 1.5;
 
+/**
+ * The latency of new pods must be this many standard errors above the allowed one. `spread` is the
+ * assumed standard deviation of one route's latency, as a share of its mean.
+ */
+const CONFIRMATION = { standardErrors: 2.5, spread: 2 / 3 } as const;
+
+/** Returns the factor by which the latencies of two groups of requests may differ by chance. */
+export const computeSignificantFactor = (requests: number, referenceRequests = Number.POSITIVE_INFINITY): number =>
+  Math.exp(CONFIRMATION.standardErrors * CONFIRMATION.spread * Math.sqrt(1 / requests + 1 / referenceRequests));
+
 export const NO_WARM_UP: WarmUp = { extraLatency: [], failures: 0 };
 
 /** Returns how many of the requests that follow a pod's age fall into each age group. */

@@ -5,11 +5,11 @@ import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { isComparedWithStable } from '../../../base/model/metric-spec.ts';
 import type { Control } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { getAgeAfterGroups } from '../../../base/model/warm-up.ts';
 import type { Check } from '../comparison/check.ts';
 import { measureRepairedShares } from '../comparison/repairs.ts';
 import { compareMeanLatency, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
-import { getKnownWarmUp, measureWarmUp, sumExtraLatency } from './allowance.ts';
+import { computeSignificantFactor, getKnownWarmUp, measureWarmUp, sumExtraLatency } from './allowance.ts';
 
 /** A pod is getting faster if its later requests take less than this share of the time of its earlier ones. */
 const MAX_IMPROVED_SHARE = 0.9;
@@ -18,11 +18,9 @@ const MIN_AGE_GROUPS = 5;
 /** The old version's latency must have fallen by this factor more than the canary's. */
 const MIN_LAG = 1.25;
 
-const getAgeAtEnd = (groups: number): number => FIRST_REQUESTS * 2 ** (groups - 1);
-
 /** Returns the latency, as a multiple of stable's, in the first half of one number of age groups and the second half of another. */
 const measureHalves = (extraLatency: readonly number[], earlyGroups: number, lateGroups: number) => {
-  const [early, late] = [getAgeAtEnd(earlyGroups) / 2, getAgeAtEnd(lateGroups) / 2];
+  const [early, late] = [getAgeAfterGroups(earlyGroups) / 2, getAgeAfterGroups(lateGroups) / 2];
   const first = 1 + sumExtraLatency(extraLatency, 0, early) / early;
   const last = 1 + sumExtraLatency(extraLatency, late, late) / late;
   return { last, change: last / first };
@@ -38,7 +36,9 @@ const findMissedWarmUp = (canary: readonly number[], oldVersion: readonly number
   const own = measureHalves(canary, groups, canary.length);
   const hasOldVersionImproved =
     MIN_LAG * measureHalves(oldVersion, groups, groups).change <= Math.min(1.05, own.change);
-  const isSlower = own.last >= RELEVANT_SLOWDOWN.factor * measureHalves(oldVersion, groups, canary.length).last;
+  // Equal pods differ in speed, so the relevant factor must remain after the sampling error is taken off.
+  const error = computeSignificantFactor(getAgeAfterGroups(canary.length) / 2, getAgeAfterGroups(groups) / 2);
+  const isSlower = own.last / error >= RELEVANT_SLOWDOWN.factor * measureHalves(oldVersion, groups, canary.length).last;
   return own.change >= MAX_IMPROVED_SHARE && hasOldVersionImproved && isSlower ? own.last : null;
 };
 

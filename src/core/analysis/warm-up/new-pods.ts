@@ -10,7 +10,7 @@ import type { NewPodAssessment } from '../comparison/scored-metric.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { canRunControl, findControlBeforePods } from '../control/plan.ts';
 import { computeUnexplainedSlowdown } from '../control/tests.ts';
-import { computeLatencyAllowance, getKnownWarmUp } from './allowance.ts';
+import { computeLatencyAllowance, computeSignificantFactor, getKnownWarmUp } from './allowance.ts';
 import { listPodHistories, sumPeriods } from './pod-history.ts';
 import {
   computeRelativeLatency,
@@ -20,15 +20,6 @@ import {
   MAX_WARM_UP_WAIT_MS,
   measureNewPods,
 } from './trend.ts';
-
-/**
- * The latency of new pods must be this many standard errors above the allowed one. `spread` is the
- * assumed standard deviation of one route's latency, as a share of its mean.
- */
-const CONFIRMATION = { standardErrors: 2.5, spread: 2 / 3 } as const;
-
-const computeSignificantFactor = (requests: number, referenceRequests = Number.POSITIVE_INFINITY): number =>
-  Math.exp(CONFIRMATION.standardErrors * CONFIRMATION.spread * Math.sqrt(1 / requests + 1 / referenceRequests));
 
 /** Returns the recent latency of stable's new pods as a multiple of the canary's, or 1 unless it is clearly higher. */
 export const measureSlowdownOfUpdatedStable = (metric: MetricState): number => {
