@@ -6,7 +6,7 @@ import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
-import { FIRST_REQUESTS, getAgeAfterGroups } from '../../../base/model/warm-up.ts';
+import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
@@ -83,9 +83,11 @@ const slownessTest: ControlTest = {
 
 /** Returns the canary's latency as a multiple of what its control's warm-up allows. */
 export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_UP }: Control): number => {
-  // A control may run out of time before it is as old as the canary. Its warm-up is not taken to end there.
-  const requests = Math.max(1, Math.min(canary.requests, getAgeAfterGroups(warmUp.extraLatency.length)));
-  const allowedLevel = 1 + computeLatencyAllowance(warmUp, { age: 0, requests }) / requests;
+  const requests = Math.max(1, canary.requests);
+  // A control may run out of time before it is as old as the canary. Its last age group then stands for the next one
+  // too, unless it is one of the first three, which may hold a short cold start.
+  const extraLatency = [...warmUp.extraLatency, ...warmUp.extraLatency.slice(3).slice(-1)];
+  const allowedLevel = 1 + computeLatencyAllowance({ ...warmUp, extraLatency }, { age: 0, requests }) / requests;
   return symptom === 'slowness' ? canary.level / allowedLevel : 1;
 };
 

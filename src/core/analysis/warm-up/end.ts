@@ -50,9 +50,9 @@ export const findEndlessWarmUp = (rollout: Rollout, spec: EvidenceSpec, metric: 
   const canary = measureWarmUp('latency', metric)?.extraLatency ?? [];
   if (canary.length < 3 || getKnownWarmUp(rollout).extraLatency.length === 0) return null;
   const { last, change } = measureHalves(canary, Math.min(MIN_AGE_GROUPS, canary.length), canary.length);
-  return last >= RELEVANT_SLOWDOWN.factor && change >= MAX_IMPROVED_SHARE && isRelevant(spec, metric, last)
-    ? last
-    : null;
+  // After a short cold start, a pod that stays slow is still faster than it was at first.
+  const isFlat = Math.max(change, last / measureHalves(canary, 1, canary.length - 1).last) >= MAX_IMPROVED_SHARE;
+  return last >= RELEVANT_SLOWDOWN.factor && isFlat && isRelevant(spec, metric, last) ? last : null;
 };
 
 /** True if a slowdown by this factor matters, and the mean is what the user asked to compare. */

@@ -1,11 +1,19 @@
-// The curves are from releases of the scenarios `jit-warm-up-uneven-pods` and `cache-never-hits`.
+// Most curves are from releases of the scenarios `jit-warm-up-uneven-pods` and `cache-never-hits`.
 import { expect, test } from 'vitest';
-import type { Control } from '../../../../src/base/model/recheck.ts';
+import { LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
+import type { MetricState } from '../../../../src/base/model/metric.ts';
+import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
+import type { Control, Recheck } from '../../../../src/base/model/recheck.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
+import { getAgeAfterGroups } from '../../../../src/base/model/warm-up.ts';
+import { toReferenceVersionCountKey } from '../../../../src/core/analysis/comparison/latency-profiles.ts';
 import {
   computeUnexplainedSlowdown,
   hasCanaryMissedWarmUp,
   RELEVANT_SLOWDOWN,
 } from '../../../../src/core/analysis/control.ts';
+import { findEndlessWarmUp } from '../../../../src/core/analysis/warm-up/end.ts';
+import { buildTestRollout } from '../../../fakes/rollout.ts';
 
 const buildControl = (extraLatency: readonly number[], fields: Partial<Control>) =>
   ({ symptom: 'slowness', warmUp: { extraLatency, failures: 0 }, ...fields }) as Control;
@@ -28,13 +36,35 @@ test.each([
 });
 
 test.each([
-  { level: 2.56, isExplained: true },
-  { level: 5.12, isExplained: false },
-])(
-  'compares a canary at $level times the latency with a control that served fewer requests',
-  ({ level, isExplained }) => {
-    const control = buildControl([1.02, 0.87, 0.81, 0.63], { canary: { level, requests: 167 } });
+  { story: 'a JVM that outlived it', curve: [1.02, 0.87, 0.81, 0.63], level: 2.56, requests: 167, isExplained: true },
+  { story: 'a JVM twice as slow', curve: [1.02, 0.87, 0.81, 0.63], level: 5.12, requests: 167, isExplained: false },
+  { story: 'slowness after a cold start', curve: [1.92], level: 4.1, requests: 47, isExplained: false },
+])('a short control explains $story: $isExplained', ({ curve, level, requests, isExplained }) => {
+  const control = buildControl(curve, { canary: { level, requests } });
 
-    expect(computeUnexplainedSlowdown(control) < RELEVANT_SLOWDOWN.factor).toBe(isExplained);
-  },
-);
+  expect(computeUnexplainedSlowdown(control) < RELEVANT_SLOWDOWN.factor).toBe(isExplained);
+});
+
+test.each([
+  { story: 'stays slow after a cold start', extraLatency: [5.2, 1.2, 1.2, 1.2, 1.2, 1.2], factor: 2.2 },
+  { story: 'is still getting faster', extraLatency: [2, 2, 1.9, 1.8, 1.6, 1.2], factor: null },
+])('reports the factor $factor for a canary that $story', ({ extraLatency, factor }) => {
+  const periods = extraLatency.map((extra, group) => {
+    const age = group === 0 ? 0 : getAgeAfterGroups(group);
+    const requests = getAgeAfterGroups(group + 1) - age;
+    return { age, requests, to: group, extraLatency: extra * requests };
+  });
+  const allCounts = {
+    [toCountKey(REQUESTS_KEY, '')]: 1,
+    [toCountKey(toReferenceVersionCountKey(LATENCY_SUM_KEY), '')]: 40,
+  };
+  const metric = {
+    podHistory: { periodsByPod: { 'checkout-canary-1': periods }, counts: {} },
+    latencyProfiles: { allCounts },
+  } as unknown as MetricState;
+  const rechecks = [{ control: buildControl([2, 2, 1.9], {}) } as Recheck];
+  const rollout = updateRollout(buildTestRollout(), { analysis: { rechecks } });
+  const spec = { kind: 'latency', bound: null, unit: 'ms' } as LatencySpec;
+
+  expect(findEndlessWarmUp(rollout, spec, metric)).toBe(factor);
+});
