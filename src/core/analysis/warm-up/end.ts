@@ -52,7 +52,8 @@ export const findEndlessWarmUp = (rollout: Rollout, spec: EvidenceSpec, metric: 
   const { last, change } = measureHalves(canary, Math.min(MIN_AGE_GROUPS, canary.length), canary.length);
   // After a short cold start, a pod that stays slow is still faster than it was at first.
   const isFlat = Math.max(change, last / measureHalves(canary, 1, canary.length - 1).last) >= MAX_IMPROVED_SHARE;
-  return last >= RELEVANT_SLOWDOWN.factor && isFlat && isRelevant(spec, metric, last) ? last : null;
+  const isSlow = last / computeSignificantFactor(getAgeAfterGroups(canary.length) / 2) >= RELEVANT_SLOWDOWN.factor;
+  return isSlow && isFlat && isRelevant(spec, metric, last) ? last : null;
 };
 
 /** True if a slowdown by this factor matters, and the mean is what the user asked to compare. */

@@ -71,8 +71,7 @@ export const assessNewPods = (
     const hasPassed = rollout.stage.waitedForGroupAt !== undefined;
     return { mayWarmUp: pods !== null || isWeightNew || hasPassed, areSlow: false };
   }
-  if (pods === null) return { mayWarmUp: false, areSlow: false };
-  if (haveFastPodsSlowedDown(metric)) return { mayWarmUp: false, areSlow: false };
+  if (pods === null || haveFastPodsSlowedDown(metric)) return { mayWarmUp: false, areSlow: false };
   // A pod that has warmed up speaks for those that follow it, whose own trend a router's counts would hide.
   if (hasPodWarmedUp(metric)) return { mayWarmUp: true, areSlow: false };
   const hasControl = canRunControl(rollout, spec, 'slowness');

@@ -20,7 +20,7 @@ const buildControl = (extraLatency: readonly number[], fields: Partial<Control>)
 
 test.each([
   {
-    story: "a JVM whose control was lucky in its last requests hasn't",
+    story: 'a JVM whose control was lucky in its last requests has not',
     canary: [1.31, 1.58, 1.27, 1.42, 1.39],
     oldVersion: [1.74, 1.87, 1.55, 1.51, 0.79],
     hasMissed: false,
@@ -36,10 +36,28 @@ test.each([
 });
 
 test.each([
-  { story: 'a JVM that outlived it', curve: [1.02, 0.87, 0.81, 0.63], level: 2.56, requests: 167, isExplained: true },
-  { story: 'a JVM twice as slow', curve: [1.02, 0.87, 0.81, 0.63], level: 5.12, requests: 167, isExplained: false },
-  { story: 'slowness after a cold start', curve: [1.92], level: 4.1, requests: 47, isExplained: false },
-])('a short control explains $story: $isExplained', ({ curve, level, requests, isExplained }) => {
+  {
+    story: 'explains a JVM that outlived it',
+    curve: [1.02, 0.87, 0.81, 0.63],
+    level: 2.56,
+    requests: 167,
+    isExplained: true,
+  },
+  {
+    story: 'does not explain a JVM twice as slow',
+    curve: [1.02, 0.87, 0.81, 0.63],
+    level: 5.12,
+    requests: 167,
+    isExplained: false,
+  },
+  {
+    story: 'does not explain slowness after a cold start',
+    curve: [1.92],
+    level: 4.1,
+    requests: 47,
+    isExplained: false,
+  },
+])('a short control $story', ({ curve, level, requests, isExplained }) => {
   const control = buildControl(curve, { canary: { level, requests } });
 
   expect(computeUnexplainedSlowdown(control) < RELEVANT_SLOWDOWN.factor).toBe(isExplained);
@@ -47,6 +65,7 @@ test.each([
 
 test.each([
   { story: 'stays slow after a cold start', extraLatency: [5.2, 1.2, 1.2, 1.2, 1.2, 1.2], factor: 2.2 },
+  { story: 'was unlucky in its last 20 requests', extraLatency: [3, 0, 0.7], factor: null },
   { story: 'is still getting faster', extraLatency: [2, 2, 1.9, 1.8, 1.6, 1.2], factor: null },
 ])('reports the factor $factor for a canary that $story', ({ extraLatency, factor }) => {
   const periods = extraLatency.map((extra, group) => {
