@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inControllerShop } from '../acceptance/harness/controller-shop.ts';
 import { buildGroupRelease, inGroupShop } from '../acceptance/harness/group-shop.ts';
-import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/harness/log-lines.ts';
+import { AWAITING_STABLE, HOLDING_TRICKLE, HOLDING_WEIGHT } from '../acceptance/harness/log-lines.ts';
 import { startShopRelease } from '../acceptance/harness/rollout-control.ts';
 import { GOOD_IMAGE, openShop, type Shop, type ShopOptions, type StepInputs } from '../acceptance/harness/shop.ts';
 import { inTeam } from '../acceptance/harness/team.ts';
@@ -75,6 +75,7 @@ const QUERIES = `
 const TWO_STEP_INPUTS = { weights: '20, 60', metrics: ERRORS_METRIC, interval: '2s' };
 const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop: Shop) => Promise<void>])[] = [
   ['dead-at-20', { rps: 100 }, createKilledRunCase({ ...TWO_STEP_INPUTS, interval: '60s' }, HOLDING_WEIGHT)],
+  ['dead-in-trickle', { rps: 100 }, createKilledRunCase({ ...TWO_STEP_INPUTS, interval: '60s' }, HOLDING_TRICKLE)],
   ['paused-at-20', { rps: 100 }, createPausedRunCase({ ...TWO_STEP_INPUTS, until: '20' })],
   [
     'preset-paused-at-20',
@@ -139,7 +140,8 @@ for (const [name, inputs, status] of GROUP_CASES.filter(isSelected))
   });
 if (isSelected(['pruned-service']))
   await inTeam(
-    { tool: 'apply', inputs: { deployment: 'web' }, installed: buildShopWithSearch('1', 'search') },
+    // As with kubectl, the old Service may be pruned before the gateway has followed the route.
+    { tool: 'apply', inputs: { deployment: 'web' }, installed: buildShopWithSearch('1', 'search'), hasOutage: true },
     async (team) => {
       await team.deploy(buildShopWithSearch('2', 'finder'), { prune: 'part=shop' });
       saveSnapshot(team, 'pruned-service');

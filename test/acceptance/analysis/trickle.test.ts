@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
 import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import { waitMs } from '../harness/lifecycle.ts';
+import { HOLDING_TRICKLE } from '../harness/log-lines.ts';
 import {
   CONTROL_START_LINE,
   getCanaryWeight,
@@ -12,7 +13,6 @@ import {
   signalAfterLogLine,
 } from '../harness/realistic-scenarios.ts';
 
-const TRICKLE_LINE = /Holding this trickle/;
 /** Each route of the app adds series to every poll, and so time to a test. */
 const BUSY_APP = { rps: 200, routes: [{ name: '/api', share: 1, ms: 40 }], inputs: { weights: '5' } };
 const RESUME = { command: 'resume', image: '', weights: '', interval: '', metrics: '' };
@@ -165,7 +165,7 @@ test.each<[string, Partial<Scenario>, boolean]>([
 
 describe('a run that is interrupted in the trickle', () => {
   const interrupt = (app: AppSandbox, how: 'die' | 'cancel', inputs = {}) => {
-    const { signal, onLine } = signalAfterLogLine(TRICKLE_LINE, 2_000);
+    const { signal, onLine } = signalAfterLogLine(HOLDING_TRICKLE, 2_000);
     return app.release(inputs, { onLine, [how]: signal });
   };
 
@@ -207,7 +207,7 @@ describe('a run that is interrupted in the trickle', () => {
 
   test('is promoted by `promote`', () =>
     runWithRealisticApp(getBusyScenario('equal'), 1, async (app) => {
-      const { signal, onLine } = signalAfterLogLine(TRICKLE_LINE, 0);
+      const { signal, onLine } = signalAfterLogLine(HOLDING_TRICKLE, 0);
       const command = once(signal, 'abort').then(() => app.release({ command: 'promote', image: '' }));
       const { run } = await app.release({}, { onLine });
 

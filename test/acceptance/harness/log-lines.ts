@@ -17,6 +17,7 @@ export const CONTROLLER_AT_WEIGHT_20 = /is at 20%/;
 export const DEPLOYMENT_DELETED = /was deleted/;
 export const FOLLOWING_CONTROLLER = /Following/;
 export const CLUSTER_BLAMED = /The cluster kept the pods from running/;
+export const HOLDING_TRICKLE = /Holding this trickle/;
 export const HOLDING_WEIGHT = /Holding for/;
 export const HOLDING_50_S = /Holding for 50s/;
 export const JOB_RUNNING = /The Job k8s\/smoke.yaml is running/;

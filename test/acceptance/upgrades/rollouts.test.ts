@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readReleasedSnapshot, restoreReleasedSnapshot } from '../../released/snapshot.ts';
-import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
+import { HOLDING_TRICKLE, HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import {
   expectStatus,
   getRolloutEntries,
@@ -45,7 +45,7 @@ const expectEndedOnImage = async (shop: Shop, image: string): Promise<void> => {
 
 const runSweep = (shop: Shop): Promise<ReleaseRun> => runCommandJob(shop, 'sweep', { deployment: '' });
 
-test.each(['8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3'])(
+test.each(['8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3', '1.2.0'])(
   'resumes and promotes a rollout with a preset that version %s paused',
   (version) =>
     inRestoredSnapshot(version, 'preset-paused-at-20', async (shop) => {
@@ -60,25 +60,43 @@ test.each(['8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3'])(
     })(),
 );
 
-test(
-  'resumes and promotes a rollout with threshold queries that version 7fd7f4e3 paused',
-  inRestoredSnapshot('7fd7f4e3', 'queries-paused-at-20', async (shop) => {
-    const resumed = await runCommandJob(shop, 'resume');
+test.each(['7fd7f4e3', '1.2.0'])(
+  'resumes and promotes a rollout with threshold queries that version %s paused',
+  (version) =>
+    inRestoredSnapshot(version, 'queries-paused-at-20', async (shop) => {
+      const resumed = await runCommandJob(shop, 'resume');
 
-    expectStatus(resumed, 'promoted', 'completed', 0);
-    const metrics = [
-      { name: 'error rate', verdict: 'pass' },
-      { name: 'p99', verdict: 'pass' },
-    ];
-    expect(resumed.result.steps).toMatchObject([
-      { weight: 20, verdict: 'passed', metrics },
-      { weight: 60, verdict: 'passed', metrics },
-    ]);
-    await expectEndedOnImage(shop, GOOD_IMAGE);
-  }),
+      expectStatus(resumed, 'promoted', 'completed', 0);
+      const metrics = [
+        { name: 'error rate', verdict: 'pass' },
+        { name: 'p99', verdict: 'pass' },
+      ];
+      expect(resumed.result.steps).toMatchObject([
+        { weight: 20, verdict: 'passed', metrics },
+        { weight: 60, verdict: 'passed', metrics },
+      ]);
+      await expectEndedOnImage(shop, GOOD_IMAGE);
+    })(),
 );
 
-describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3'])(
+test(
+  'the next run continues the trickle in which the runner of version 1.2.0 died',
+  inRestoredSnapshot('1.2.0', 'dead-in-trickle', async (shop) => {
+    const id = readSavedState(shop)?.plan.target.rolloutId;
+    const next = startShopRelease(shop, { weights: '20, 60' });
+    await next.waitForLogLine(HOLDING_TRICKLE);
+    await next.waitForLogLine(HOLDING_WEIGHT);
+    await runCommandJob(shop, 'promote');
+    const ended = await next.ended;
+
+    expectStatus(ended, 'promoted', 'completed', 0);
+    expect(ended.result.rollout?.id).toBe(id);
+    await expectEndedOnImage(shop, GOOD_IMAGE);
+  }),
+  DEAD_RUN_TIMEOUT_MS,
+);
+
+describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3', '1.2.0'])(
   'a rollout that version %s left in progress',
   (version) => {
     const inSnapshot = (name: string, body: (shop: Shop) => Promise<void>) => inRestoredSnapshot(version, name, body);

@@ -33,10 +33,11 @@ const readVersions = (shop: Shop): readonly string[] => [
   readSettingsVersion(shop),
 ];
 
-/** These versions saved `previous` annotations for a rollback. Version 1.1.0 (7fd7f4e3) saves a rollback record. */
+/** These versions saved `previous` annotations for a rollback. Version 1.1.0 (7fd7f4e3) began to save a record. */
 const VERSIONS_WITHOUT_RECORD = ['bbafa646', 'db1b7385'];
-const VERSIONS = [...VERSIONS_WITHOUT_RECORD, '7fd7f4e3'];
-const VERSIONS_SINCE_1_0 = ['db1b7385', '7fd7f4e3'];
+const VERSIONS_WITH_RECORD = ['7fd7f4e3', '1.2.0'];
+const VERSIONS = [...VERSIONS_WITHOUT_RECORD, ...VERSIONS_WITH_RECORD];
+const VERSIONS_SINCE_1_0 = ['db1b7385', ...VERSIONS_WITH_RECORD];
 const ROLLBACK = { command: 'rollback', image: '' };
 
 test.each(VERSIONS)('resumes, promotes and rolls back an `apply` release that version %s paused', async (version) => {
@@ -83,12 +84,15 @@ test.each(VERSIONS_WITHOUT_RECORD)(
     }),
 );
 
-test('rolls back an `apply` release of version 7fd7f4e3 from its rollback record, including the Secret', () =>
-  inRestoredShop('7fd7f4e3', 'apply-promoted', async (shop) => {
-    expectStatus(await shop.release(ROLLBACK), 'promoted', 'completed', 0);
-    expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
-    expect(shop.cluster.get('v1', 'Secret', 'shop', 'mail')?.['data']).toEqual({ KEY: btoa(`${MAIL_KEY}1.4.1`) });
-  }));
+test.each(VERSIONS_WITH_RECORD)(
+  'rolls back an `apply` release of version %s from its rollback record, including the Secret',
+  (version) =>
+    inRestoredShop(version, 'apply-promoted', async (shop) => {
+      expectStatus(await shop.release(ROLLBACK), 'promoted', 'completed', 0);
+      expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
+      expect(shop.cluster.get('v1', 'Secret', 'shop', 'mail')?.['data']).toEqual({ KEY: btoa(`${MAIL_KEY}1.4.1`) });
+    }),
+);
 
 test.each(VERSIONS_SINCE_1_0)('resumes a rollback that version %s paused', (version) =>
   inRestoredShop(version, 'apply-rollback-paused-at-20', async (shop) => {
@@ -142,11 +146,14 @@ test('does not route to a Service that version db1b7385 pruned, and fails', () =
     expect(shop.object('Deployment', 'finder').metadata.deletionTimestamp).toBeUndefined();
   }));
 
-test('recreates a Service that version 7fd7f4e3 pruned from its rollback record, and routes to it', () =>
-  inRestoredShop('7fd7f4e3', 'pruned-service', async (shop) => {
-    expectStatus(await shop.release({ ...ROLLBACK, deployment: 'web', route: '' }), 'promoted', 'completed', 0);
-    for (const name of ['web', 'search'])
-      expect(getImageTag(getFirstContainerImage(shop.object('Deployment', name)))).toBe('1');
-    expect(shop.object('Service', 'search').metadata.labels).toEqual({ part: 'shop' });
-    expect(shop.object('HTTPRoute', 'search').spec).toMatchObject({ rules: [{ backendRefs: [{ name: 'search' }] }] });
-  }));
+test.each(VERSIONS_WITH_RECORD)(
+  'recreates a Service that version %s pruned from its rollback record, and routes to it',
+  (version) =>
+    inRestoredShop(version, 'pruned-service', async (shop) => {
+      expectStatus(await shop.release({ ...ROLLBACK, deployment: 'web', route: '' }), 'promoted', 'completed', 0);
+      for (const name of ['web', 'search'])
+        expect(getImageTag(getFirstContainerImage(shop.object('Deployment', name)))).toBe('1');
+      expect(shop.object('Service', 'search').metadata.labels).toEqual({ part: 'shop' });
+      expect(shop.object('HTTPRoute', 'search').spec).toMatchObject({ rules: [{ backendRefs: [{ name: 'search' }] }] });
+    }),
+);
