@@ -150,15 +150,25 @@ const runDeletedHookCase = async (scene: CaseNamespace): Promise<void> => {
 
   // Unlike Helm, Argo CD also runs the hook before the first sync, when none of the app's objects exists.
   await scene.kubectl(['delete', HOOK, 'deployment/checkout', 'service/checkout', 'httproute/checkout']);
-  await applyAsRestricted(
-    scene,
-    (await runHelm(scene, ['template', 'shop', 'chart', '-s', 'templates/canary.yaml'])).output,
-  );
+  const firstSyncArgs = [
+    'template',
+    'shop',
+    'chart',
+    '-s',
+    'templates/canary.yaml',
+    '--set',
+    'canary.skipAnalysis=true',
+  ];
+  await applyAsRestricted(scene, (await runHelm(scene, firstSyncArgs)).output);
   const readConditions = () => scene.kubectl(['get', HOOK, '-o', 'jsonpath={.status.conditions[*].type}']);
   await pollUntilTrue('the hook to end', 120_000, async () => /Complete|Failed/.test(await readConditions()));
   const created = await scene.kubectl(['get', 'deployments,services', '-o', 'name']);
   const hasPassed = (await readConditions()).includes('Complete') && created === '';
-  scene.claim('without the app, the hook passes and creates nothing', hasPassed, await scene.kubectl(['logs', HOOK]));
+  scene.claim(
+    'a first sync with `skipAnalysis` passes and creates nothing',
+    hasPassed,
+    await scene.kubectl(['logs', HOOK]),
+  );
 };
 
 /** The workflow's step keeps its token, and the example's Role replaces the quick start's. */

@@ -337,8 +337,9 @@ const runKilledDuringHelmCase = async (scene: CaseNamespace): Promise<void> => {
     mode: 0o755,
   });
   const first = startHookChartRelease(scene, 4, 'v2', folder);
-  await pollUntilTrue('Helm to update stable', 480_000, async () =>
-    (await readJsonPath(scene, 'deployment/checkout', '.spec..image')).endsWith(':v2'),
+  // The chart has the route, so the action updates stable itself, and only the worker shows that Helm is running.
+  await pollUntilTrue('Helm to update the worker', 480_000, async () =>
+    (await readJsonPath(scene, 'deployment/worker', '.spec..image')).endsWith(':v2'),
   );
   first.kill('SIGKILL');
   process.kill(Number(fs.readFileSync(join(folder, 'pid'), 'utf8')), 'SIGKILL');
@@ -463,9 +464,14 @@ const runSetImageCase = async (scene: CaseNamespace): Promise<void> => {
 
 // --- A kustomization with two images and a Job ---
 
-const buildKustomizationFiles = (namespace: string, images: PushedImages, tag: string): FilesByName => {
+const buildKustomizationFiles = (
+  namespace: string,
+  images: PushedImages,
+  tag: string,
+  pageSize = tag === 'v1' ? 20 : 50,
+): FilesByName => {
   const [api = '', queue = ''] = (['express', 'queue'] as const).map((name) => images.byTag(name, '').slice(0, -1));
-  const values = { namespace, tag, api, queue, pageSize: tag === 'v1' ? 20 : 50 };
+  const values = { namespace, tag, api, queue, pageSize };
   const names = ['kustomization.yaml', 'objects.yaml'];
   return Object.fromEntries(names.map((name) => [name, renderShapeManifest(`kustomize/${name}`, values)]));
 };
@@ -479,24 +485,23 @@ export const runKustomizeBuild = (files: FilesByName): Promise<string> => {
 };
 
 const runKustomizeCase = async (scene: CaseNamespace): Promise<void> => {
-  const files = (tag: string): FilesByName => buildKustomizationFiles(scene.namespace, scene.images, tag);
+  const files = (tag: string, pageSize?: number): FilesByName =>
+    buildKustomizationFiles(scene.namespace, scene.images, tag, pageSize);
   const inputs = { ...QUICK_INPUTS, apply: '.', migrations: 'job/migrate', prune: 'part-of=shop' };
-  const release = (tag: string): Promise<ObservedRelease> =>
-    scene.finish(tag, scene.start(tag, inputs, files(tag), { PATH: BIN }));
-  const pageSizes = (): Promise<string> => readJsonPath(scene, 'configmaps', '.items[*].data.PAGE_SIZE');
+  const release = (tag: string, pageSize?: number, label = tag): Promise<ObservedRelease> =>
+    scene.finish(label, scene.start(tag, inputs, files(tag, pageSize), { PATH: BIN }));
+  const pageSizes = async (): Promise<string[]> =>
+    (await readJsonPath(scene, 'configmaps', '.items[*].data.PAGE_SIZE')).split(' ').sort();
   await expectOutcomeAndTraffic(scene, await release('fail100'), ROLLED_BACK, ['v1+20', 'fail100+50']);
-  expectJsonEqual(
-    scene,
-    'the new ConfigMap is kept next to the old one after the rollback',
-    (await pageSizes()).split(' ').sort(),
-    ['20', '50'],
-  );
+  expectJsonEqual(scene, 'the rollback deletes the new ConfigMap', await pageSizes(), ['20']);
   await expectAllImageTags(scene, 'fail100', 'v1');
   await expectOutcomeAndTraffic(scene, await release('v2'), PROMOTED, ['v1+20', 'v2+50']);
   await expectAllImageTags(scene, 'v2', 'v2');
   await expectMigrationBeforeCanary(scene, 'v2', 3);
-  expectJsonEqual(scene, 'the old ConfigMap is pruned', await pageSizes(), '50');
+  expectJsonEqual(scene, 'the old ConfigMap stays for the `rollback` command', await pageSizes(), ['20', '50']);
   await expectEmptyKubectlDiff(scene, 'v2', await runKustomizeBuild(files('v2')));
+  await expectOutcomeAndTraffic(scene, await release('v2', 60, 'config-only'), PROMOTED, ['v2+50', 'v2+60']);
+  expectJsonEqual(scene, 'the next release prunes the old ConfigMap', await pageSizes(), ['50', '60']);
 };
 
 const createManifestDeployer =

@@ -32,10 +32,12 @@ export const prepareWatchdogAccount = async (
   const { summary } = await scene.start('v2', { ...inputs, command: 'plan' }).done;
   const extractYamlBlocks = (text: string): readonly string[] =>
     [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, yaml = '']) => yaml);
-  // The first plan is rejected, and prints the runner's Role with permissions for Jobs.
-  for (const yaml of extractYamlBlocks(summary)) await scene.kubectl(['apply', '-f', '-'], yaml);
+  const isForWatchdog = (yaml: string): boolean => yaml.includes('name: "canary-watchdog"');
+  // The first plan is rejected. It prints the runner's Role with permissions for Jobs, and the watchdog's Role with it.
+  const documents = extractYamlBlocks(summary).flatMap((yaml) => yaml.split(/^---\n/m));
+  for (const yaml of documents) if (!isForWatchdog(yaml)) await scene.kubectl(['apply', '-f', '-'], yaml);
   const plan = await scene.start('v2', { ...inputs, command: 'plan' }).done;
-  const role = extractYamlBlocks(plan.summary).find((yaml) => yaml.includes('name: "canary-watchdog"'));
+  const role = extractYamlBlocks(plan.summary).find(isForWatchdog);
   if (role === undefined) throw new Error(`\`command: plan\` printed no Role for the watchdog: ${plan.summary}`);
   return role;
 };
