@@ -30,6 +30,9 @@ export interface SenderOptions {
   readonly isFresh?: boolean;
 }
 
+/** Contour's Envoy closes a connection after 60 idle seconds, which would race with the next request on it. */
+const MAX_IDLE_MS = 50_000;
+
 const createTimeoutError = (): Error => Object.assign(new Error('timeout'), { code: 'TIMEOUT' });
 
 /**
@@ -48,7 +51,8 @@ export const createHttpSender = (target: SenderOptions): RequestSender => {
   const isTls = target.url.startsWith('https:');
   const { Agent, request: start } = isTls ? https : http;
   const keepAlive = target.isFresh !== true;
-  const agent = new Agent({ keepAlive, maxSockets: target.connections ?? 2000, scheduling: 'lifo' });
+  const maxSockets = target.connections ?? 2000;
+  const agent = new Agent({ keepAlive, maxSockets, scheduling: 'lifo', timeout: MAX_IDLE_MS });
   const options: https.RequestOptions = {
     agent,
     method: target.method ?? 'GET',
