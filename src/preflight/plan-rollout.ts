@@ -127,6 +127,7 @@ const buildPlanFromCache = (
     load: planLoadTest(spec, target, cache),
     checksNewLogErrors: spec.podLogs !== 'off' && (metrics.length > 0 || spec.load !== undefined),
     canUseSticky: canUseSticky(router, target, cache),
+    splitsConnections: router.check(cache, target).some(({ rule }) => rule === 'route-splits-connections'),
     serviceProfile: parseLastReleaseAnnotation(cache.get(workload.getStableRef(target.namespace, target.deployment)))
       .profile,
   });

@@ -163,6 +163,22 @@ test.each<[string, Partial<Scenario>, boolean]>([
   }),
 );
 
+test('the plan for a route that splits connections has no trickle', () =>
+  runWithRealisticApp(getBusyScenario('equal'), 1, async ({ sandbox: { cluster }, release }) => {
+    cluster.apply([
+      {
+        apiVersion: 'networking.istio.io/v1',
+        kind: 'VirtualService',
+        metadata: { name: 'checkout', namespace: 'shop' },
+        spec: { hosts: ['checkout'], tcp: [{ route: [{ destination: { host: 'checkout' } }] }] },
+      },
+    ]);
+    const route = 'virtualservice/checkout';
+    const { run } = await release({ command: 'plan', route, kubeconfig: cluster.kubeconfig() });
+
+    expect([run.code, run.summary.includes('Trickle:')], run.stdout).toEqual([0, false]);
+  }));
+
 describe('a run that is interrupted in the trickle', () => {
   const interrupt = (app: AppSandbox, how: 'die' | 'cancel', inputs = {}) => {
     const { signal, onLine } = signalAfterLogLine(HOLDING_TRICKLE, 2_000);

@@ -76,6 +76,8 @@ export interface PlanInputs {
   readonly serviceProfile?: Plan['serviceProfile'] | undefined;
   readonly checksNewLogErrors?: boolean;
   readonly canUseSticky?: boolean;
+  /** True if a weight applies to new connections, as on a TCP or TLS route. */
+  readonly splitsConnections?: boolean;
 }
 
 /**
@@ -143,7 +145,8 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
   if (timeoutFinding !== null) return problem(timeoutFinding);
   checkFixedCanarySize(plan, report);
   checkScrapeInterval(inputs, report);
-  const trickle = spec.analysis.skipsTrickle ? null : planTrickle(plan);
+  // A tiny share of connections is no steady flow of requests, so its silence would not show a hang.
+  const trickle = spec.analysis.skipsTrickle || inputs.splitsConnections === true ? null : planTrickle(plan);
   return ok({ plan: trickle === null ? plan : { ...plan, trickle }, findings });
 };
 
