@@ -7,6 +7,8 @@ export interface UndoneRelease {
   readonly after: ClusterSnapshot;
   /** The part that a rollback restores. After a team's own kubectl, only stable's earlier pod template is known. */
   readonly scope: 'everything' | 'pod-template';
+  /** The objects that the release added to Helm's revision. They count as new, even if they were in the cluster before. */
+  readonly addedToChart?: readonly string[];
 }
 
 export interface Expectation {
@@ -92,13 +94,14 @@ const revertChangedFields = (name: string, release: UndoneRelease, present: Obje
 
 /** `present` is the snapshot from just before the rollback. */
 export const expectAfterRollback = (release: UndoneRelease, present: ClusterSnapshot): Expectation => {
-  const { before, after, scope } = release;
+  const { before, after, scope, addedToChart = [] } = release;
   const isInScope = (name: string): boolean => scope === 'everything' || name === 'Deployment/web';
   const remaining = new Map<string, ObjectFields>();
   const created = new Map<string, ObjectFields>();
   for (const [name, fields] of present) {
     if (!isInScope(name) || !after.has(name)) remaining.set(name, fields);
-    else if (before.has(name)) remaining.set(name, revertChangedFields(name, release, fields));
+    else if (before.has(name) && !addedToChart.includes(name))
+      remaining.set(name, revertChangedFields(name, release, fields));
     else created.set(name, fields);
   }
   for (const [name, fields] of before)

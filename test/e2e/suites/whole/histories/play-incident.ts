@@ -8,6 +8,7 @@ import {
   createJob,
   FAST,
   IMAGE_PATH,
+  listAddedToChart,
   needsForce,
   type Playback,
   waitForRoutes,
@@ -26,12 +27,14 @@ const releaseFault = async (playback: Playback, version: AppVersion, breaksPath:
     await playRelease(playback, { kind: 'release', version: healthy, ending: { kind: 'promoted' } });
   }
   if (playback.problems.length > 0) return;
+  const helmObjects = await team.listHelmObjects();
   checkStatus(playback, await team.run(createJob(playback, { ...inputs, allow: 'traffic-path-broken' })), 'promoted');
   const snapshots = { before: playback.snapshot, after: await team.settle() };
   const deployment = inputs['deployment'] ?? '';
   playback.lastRelease = {
     ...snapshots,
     scope: 'everything',
+    addedToChart: await listAddedToChart(playback, helmObjects),
     usedHelm: isHelmTool(history.tool),
     usedFiles: true,
     deployment,

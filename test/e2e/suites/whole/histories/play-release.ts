@@ -12,6 +12,7 @@ import {
   FAST,
   IMAGE_PATH,
   isRolloutOpen,
+  listAddedToChart,
   type Playback,
   runCommand,
   runUntilKilled,
@@ -55,6 +56,7 @@ export const playRelease = async (playback: Playback, step: FilesRelease | Image
   const { team, history, snapshot: before } = playback;
   const { ending } = step;
   const job = createJob(playback, buildReleaseInputs(playback, step));
+  const helmObjects = await team.listHelmObjects();
   const peek = (): Promise<ClusterSnapshot> => takeClusterSnapshot(team.app.context.kube, team.app.namespace);
   const checkPromotion = async (run: ActionRun, ...statuses: readonly string[]): Promise<void> => {
     checkStatus(playback, run, 'promoted', ...statuses);
@@ -68,6 +70,7 @@ export const playRelease = async (playback: Playback, step: FilesRelease | Image
       before,
       after: playback.snapshot,
       scope: 'everything',
+      addedToChart: await listAddedToChart(playback, helmObjects),
       usedHelm,
       usedFiles: step.kind === 'release',
       deployment,
@@ -134,6 +137,6 @@ export const playRollback = async (playback: Playback, { analysed, namesChart, k
   const kept = run.outputs['status'] === 'unchanged' ? [] : expectation.kept;
   checkCluster(playback, { ...expectation, kept }, JSON.stringify(getValueAtPath(run.result, 'warnings') ?? []));
   if (playback.problems.length === 0) await waitForRoutes(playback);
-  playback.lastRelease = { ...lastRelease, before, after: playback.snapshot, scope: 'everything' };
+  playback.lastRelease = { ...lastRelease, before, after: playback.snapshot, scope: 'everything', addedToChart: [] };
   playback.events.push('rollback');
 };

@@ -4,7 +4,7 @@ import { type History, type HistoryStep, isHelmTool } from './history.ts';
 import { listLostData } from './oracle.ts';
 import { playIncident } from './play-incident.ts';
 import { playRelease, playRollback } from './play-release.ts';
-import { isRolloutOpen, needsForce, type Playback, POD_TEMPLATE_RELEASE } from './playback.ts';
+import { isRolloutOpen, listAddedToChart, needsForce, type Playback, POD_TEMPLATE_RELEASE } from './playback.ts';
 import type { Team } from './team.ts';
 
 export interface HistoryResult {
@@ -16,6 +16,7 @@ export interface HistoryResult {
 
 const playTeamDeploy = async (playback: Playback, version: AppVersion): Promise<void> => {
   const { team, history, snapshot: before } = playback;
+  const helmObjects = await team.listHelmObjects();
   await team.deploy(version, { forceConflicts: needsForce(playback) });
   playback.snapshot = await team.settle();
   playback.files = version;
@@ -24,6 +25,7 @@ const playTeamDeploy = async (playback: Playback, version: AppVersion): Promise<
     ? {
         ...snapshots,
         scope: 'everything',
+        addedToChart: await listAddedToChart(playback, helmObjects),
         usedHelm: true,
         usedFiles: true,
         deployment: history.layout.services.join(', '),

@@ -52,6 +52,9 @@ export const createJob = (playback: Playback, inputs: ActionInputs): WorkflowJob
 export const runCommand = (playback: Playback, command: 'sweep' | 'abort'): Promise<ActionRun> =>
   playback.team.run(createJob(playback, { command, ...NO_STEPS }));
 
+export const listAddedToChart = async ({ team }: Playback, earlier: readonly string[]): Promise<readonly string[]> =>
+  (await team.listHelmObjects()).filter((name) => !earlier.includes(name));
+
 export const needsForce = ({ history, mayConflict }: Playback): boolean =>
   mayConflict && (history.tool === 'helm-4' || history.tool === 'server-side');
 

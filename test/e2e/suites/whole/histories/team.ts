@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { stringify } from 'yaml';
+import { parseAllDocuments, stringify } from 'yaml';
 import type { ActionInputs, ActionRun } from '../../../harness/action.ts';
 import { startCrashProxy } from '../../../harness/crash-proxy.ts';
 import { getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
@@ -37,6 +37,8 @@ export interface Team {
   writeFiles(version: AppVersion): string;
   /** Deploys with the team's own tool, and throws if that fails. */
   deploy(version: AppVersion, options: { readonly forceConflicts: boolean }): Promise<void>;
+  /** Lists the objects of Helm's last revision as `Kind/name`. Without Helm, the list is empty. */
+  listHelmObjects(): Promise<readonly string[]>;
   run(job: WorkflowJob): Promise<ActionRun>;
   /** Returns null if the runner was lost, and the run if it ended before the kill point. */
   runUntilKilled(job: WorkflowJob, point: KillPoint): Promise<ActionRun | null>;
@@ -135,6 +137,15 @@ export const openTeam = async (context: SuiteContext, { name, tool, layout }: Hi
     } else await app.kubectl(['apply', `--server-side=${tool === 'server-side'}`, '-f', path, ...force]);
   };
 
+  const listHelmObjects: Team['listHelmObjects'] = async () => {
+    if (!isHelmTool(tool)) return [];
+    const { ok, output } = await app.helm('get', 'manifest', 'shop');
+    if (!ok) throw new Error(`\`helm get manifest\` failed: ${output}`);
+    return parseAllDocuments(output)
+      .flatMap((document) => (document.toJS() as KubeObject | null) ?? [])
+      .map((object) => `${getStringAtPath(object, 'kind')}/${object.metadata.name}`);
+  };
+
   const startJob = ({ inputs, runNumber, attempt }: WorkflowJob, kubeconfig: string) => {
     const { command = 'run' } = inputs;
     const environment = {
@@ -184,7 +195,7 @@ export const openTeam = async (context: SuiteContext, { name, tool, layout }: Hi
   };
 
   return {
-    ...{ app, logFolder, writeFiles, deploy, runUntilKilled },
+    ...{ app, logFolder, writeFiles, deploy, listHelmObjects, runUntilKilled },
     run: (job) => startJob(job, app.kubeconfig).done,
     settle: async () => {
       await waitForCondition('the workloads have rolled out', () => isSettled(app));

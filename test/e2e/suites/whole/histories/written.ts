@@ -60,6 +60,11 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     steps: [release(1, { databaseReplicas: 1 }, { kind: 'aborted' })],
   },
   {
+    name: 'adopted-topic',
+    tools: APPLY_AND_HELM,
+    steps: [release(1, { topicPartitions: 2 }), ROLLBACK, release(2, { topicPartitions: 6 }), ROLLBACK],
+  },
+  {
     name: 'larger-claim',
     tools: APPLY_AND_HELM,
     installed: { mediaGi: 1 },
