@@ -5,6 +5,7 @@ import { getArrayAtPath, getStringAtPath } from '../harness/json.ts';
 import { createSemaphore } from '../harness/semaphore.ts';
 import { type SuiteContext, waitForRouterSamples } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
+import { skipE2eAuditCheck } from '../harness/suite-audit.ts';
 import {
   type RequestHeaders,
   startUserTraffic,
@@ -128,6 +129,9 @@ const expectOnlyTestersSeePreview = (
   );
 };
 
+const doTestersShareCanaryPods = ({ routerCase }: OpenedRouterCase, { input }: PreviewSelector): boolean =>
+  routerCase.route.startsWith('nginx/') && input === 'preview';
+
 export const buildPreviewInputs = (
   opened: OpenedRouterCase,
   plane: RouterDataPlane,
@@ -139,7 +143,7 @@ export const buildPreviewInputs = (
   weights: '0, 50',
   interval: '5s',
   drain: '2s',
-  ...(opened.routerCase.route.startsWith('nginx/') && selector.input === 'preview' ? { allow: 'counted-preview' } : {}),
+  ...(doTestersShareCanaryPods(opened, selector) ? { allow: 'counted-preview' } : {}),
 });
 
 export const runPreviewPromotion = async (
@@ -169,6 +173,12 @@ const runKilledPreview = async (
   selector: PreviewSelector,
 ): Promise<void> => {
   const { namespace } = opened.shop;
+  if (doTestersShareCanaryPods(opened, selector))
+    skipE2eAuditCheck(
+      namespace,
+      'counts',
+      "the canary's pods cannot tell testers from users, who alone are its impact",
+    );
   const traffic = await startUsersAndTesters(context, plane, namespace, selector);
   for (const weights of selector.input === 'match' ? ['0, 50'] : ['0, 50', '50']) {
     const action = startAction(
