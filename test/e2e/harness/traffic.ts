@@ -48,15 +48,16 @@ export const createGatewayGrpcSender = (host: string, headers: RequestHeaders = 
 
 /**
  * Resolves after 20 successful requests in a row. A route is accepted slightly before the gateway knows its endpoints.
+ * If another backend shares the route, its version must have responded too, because 20 requests can all miss it.
  */
-export const waitUntilAppResponds = async (sender: RequestSender): Promise<void> => {
+export const waitUntilAppResponds = async (sender: RequestSender, otherVersion?: string): Promise<void> => {
   const deadline = Date.now() + 30_000;
-  for (let consecutiveSuccesses = 0; consecutiveSuccesses < 20; ) {
-    const code = await sender.send().then(
-      (reply) => (reply.version === 'none' ? 0 : reply.code),
-      () => 0,
-    );
+  let hasOtherResponded = otherVersion === undefined;
+  for (let consecutiveSuccesses = 0; consecutiveSuccesses < 20 || !hasOtherResponded; ) {
+    const reply = await sender.send().catch(() => null);
+    const code = reply === null || reply.version === 'none' ? 0 : reply.code;
     consecutiveSuccesses = code === 200 ? consecutiveSuccesses + 1 : 0;
+    hasOtherResponded ||= reply?.version === otherVersion;
     if (Date.now() > deadline) throw new Error('the example app does not respond to requests');
     await sleep(code === 200 ? 5 : 100);
   }

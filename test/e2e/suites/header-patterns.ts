@@ -91,7 +91,7 @@ const runPatternCase = async (
   };
   const shop = await deployRouterCase(context, routerCase, namespace);
   const opened = { routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
-  await waitUntilAppResponds(plane.sender(host));
+  await waitUntilAppResponds(plane.sender(host), plane.others?.version);
   const users = startUserTraffic({ sender: plane.sender(host), rps: 20, seed: `${context.seed} ${namespace}` });
   if (plane.series !== undefined) await waitForRouterSamples(context, plane.series(namespace));
   const inputs = buildPreviewInputs(opened, plane, { input, condition: `header ${header} ${pattern}`, headers: {} });

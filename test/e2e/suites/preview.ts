@@ -66,7 +66,7 @@ export const startUsersAndTesters = async (
 ): Promise<PreviewTraffic> => {
   const host = getShopHost(namespace);
   const [user, tester] = [plane.sender(host), plane.sender(host, headers)];
-  await Promise.all([waitUntilAppResponds(user), waitUntilAppResponds(tester)]);
+  await Promise.all([waitUntilAppResponds(user, plane.others?.version), waitUntilAppResponds(tester)]);
   return {
     users: startUserTraffic({ sender: user, rps: rps.users, seed: `${context.seed} ${namespace}` }),
     testers: startUserTraffic({ sender: tester, rps: rps.testers, seed: `${context.seed} ${namespace} testers` }),

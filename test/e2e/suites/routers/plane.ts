@@ -43,7 +43,7 @@ export const startDataPlaneTraffic = async (
   namespace: string,
 ): Promise<UserTraffic> => {
   const sender = plane.sender(getShopHost(namespace));
-  await waitUntilAppResponds(sender);
+  await waitUntilAppResponds(sender, plane.others?.version);
   const rps = context.full ? 200 : 50;
   const traffic = startUserTraffic({ sender, rps, seed: `${context.seed} ${namespace}` });
   if (plane.series === undefined) await waitForPrometheusSamples({ namespace }, plane.metric);
