@@ -40,7 +40,9 @@ const installChart = async (team: Team, steps: string): Promise<Release> => {
       await team.kubectl('rollout', 'status', 'deployment', '--timeout=60s');
       return outcome;
     });
-  await release('first release', 'passed (nothing-to-test)', FIRST_VALUES);
+  // The guide's limits ask for this in the first release.
+  const addedInputs = steps.includes('require-analysis: true') ? { 'skip-analysis': 'true' } : {};
+  await release('first release', 'passed (nothing-to-test)', FIRST_VALUES, { addedInputs });
   team.expect('the action writes nothing in the first release', listActionWrites(team, 0), []);
   await team.startUsers(SERVICES.map((name) => `/${name}`));
   return release;

@@ -61,6 +61,8 @@ const formatOutcome = ({ outputs: { status = 'crashed', 'reason-code': code }, e
 export interface RunOptions {
   /** Gives the commit an id with `bad`, so that pods with that image tag fail half of their requests. */
   readonly isBad?: boolean;
+  /** Inputs that the team adds to the action's step for this run. */
+  readonly addedInputs?: Strings;
   /** Is called once the canary has traffic. */
   readonly duringCanary?: () => Promise<void>;
 }
@@ -113,7 +115,11 @@ export class Workflow {
           await this.team.shell(`git clone ${depth} file://${this.team.remote} .`, workspace);
         } else if (isCanaryStep(step)) {
           await this.grantPermissions(interpolateAll(step.with, contexts), workspace);
-          const run = await this.runAction(interpolateAll(step.with, contexts), env, options);
+          const run = await this.runAction(
+            { ...interpolateAll(step.with, contexts), ...options.addedInputs },
+            env,
+            options,
+          );
           fs.appendFileSync(join(this.team.context.stack.folders.run, `logs/${this.team.namespace}.log`), run.log);
           if (step.id !== undefined) steps[step.id] = run;
           outcomes.push(formatOutcome(run));
