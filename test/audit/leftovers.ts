@@ -28,6 +28,11 @@ const RECORD_ANNOTATIONS: readonly string[] = [
   'canary-rollout.github.io/helm-revision',
 ];
 
+/** The API server writes this label itself when a client logs in with the token of a Secret. */
+const TOKEN_USE_LABEL = 'kubernetes.io/legacy-token-last-used';
+
+const isRecordKey = (key: string): boolean => RECORD_ANNOTATIONS.includes(key) || key === TOKEN_USE_LABEL;
+
 interface ManagedFieldsEntry {
   readonly manager: string;
   readonly subresource?: string;
@@ -37,9 +42,7 @@ interface ManagedFieldsEntry {
 /** Lists the path and value of each field, so that two objects can be compared field by field. */
 const listFields = (value: unknown, path = ''): readonly (readonly [path: string, value: unknown])[] => {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return [[path, value]];
-  return Object.entries(value).flatMap(([key, child]) =>
-    RECORD_ANNOTATIONS.includes(key) ? [] : listFields(child, `${path}.${key}`),
-  );
+  return Object.entries(value).flatMap(([key, child]) => (isRecordKey(key) ? [] : listFields(child, `${path}.${key}`)));
 };
 
 const readContent = ({ apiVersion: _, status: __, metadata, ...content }: RecordedObject): Map<string, unknown> => {
@@ -49,7 +52,7 @@ const readContent = ({ apiVersion: _, status: __, metadata, ...content }: Record
 
 const listOwnedPaths = (fields: object, path: string): readonly string[] =>
   Object.entries(fields).flatMap(([key, child]) => {
-    if (key === '.' || RECORD_ANNOTATIONS.includes(key.slice(2))) return [];
+    if (key === '.' || isRecordKey(key.slice(2))) return [];
     const childPath = `${path}.${key.replace(/^f:/, '')}`;
     return Object.keys(child).length === 0 ? [childPath] : listOwnedPaths(child, childPath);
   });

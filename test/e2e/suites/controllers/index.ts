@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { getValueAtPath } from '../../harness/json.ts';
 import type { SuiteContext } from '../../harness/shop.ts';
 import type { E2eSuite } from '../../harness/suite.ts';
+import { skipE2eAuditCheck } from '../../harness/suite-audit.ts';
 import { formatAlignedTable } from '../../harness/table.ts';
 import { startFlaggerAndArgoRollouts } from '../../stack/rivals.ts';
 import {
@@ -128,6 +129,8 @@ const runLanesConcurrently = async (
     const cases = laneCases.filter(({ key }) => context.only.length === 0 || context.only.includes(key));
     const rows: (readonly string[])[] = [];
     if (cases.length === 0) return rows;
+    if (setup === ARGO_WORKLOAD_REF_SETUP)
+      skipE2eAuditCheck(namespace, 'leftovers', 'an aborted Rollout leaves the new pod template in its Deployment');
     const lane = await openControllerLane(context, setup, namespace);
     try {
       for (const controllerCase of cases) rows.push(await runControllerCase(lane, controllerCase));
