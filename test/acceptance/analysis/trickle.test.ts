@@ -163,21 +163,25 @@ test.each<[string, Partial<Scenario>, boolean]>([
   }),
 );
 
-test('the plan for a route that splits connections has no trickle', () =>
+test.each([
+  ['http', true],
+  ['tcp', false],
+])('the plan for a %s rule has a trickle only if the rule splits requests', (protocol, hasTrickle) =>
   runWithRealisticApp(getBusyScenario('equal'), 1, async ({ sandbox: { cluster }, release }) => {
     cluster.apply([
       {
         apiVersion: 'networking.istio.io/v1',
         kind: 'VirtualService',
         metadata: { name: 'checkout', namespace: 'shop' },
-        spec: { hosts: ['checkout'], tcp: [{ route: [{ destination: { host: 'checkout' } }] }] },
+        spec: { hosts: ['checkout'], [protocol]: [{ route: [{ destination: { host: 'checkout' } }] }] },
       },
     ]);
     const route = 'virtualservice/checkout';
     const { run } = await release({ command: 'plan', route, kubeconfig: cluster.kubeconfig() });
 
-    expect([run.code, run.summary.includes('Trickle:')], run.stdout).toEqual([0, false]);
-  }));
+    expect([run.code, run.summary.includes('Trickle:')], run.stdout).toEqual([0, hasTrickle]);
+  }),
+);
 
 describe('a run that is interrupted in the trickle', () => {
   const interrupt = (app: AppSandbox, how: 'die' | 'cancel', inputs = {}) => {
