@@ -58,10 +58,9 @@ describe('the documented failure modes', () => {
     expect([...referencedTests].filter((name) => !exists(name))).toEqual([]);
   });
 
-  test('the benchmarks page names only e2e suites that exist', () => {
-    const rows = [
-      ...readRepositoryFile('docs/reference/benchmarks.md').matchAll(/^\| `(?:npm run e2e -- )?([a-z-]+)` \|/gm),
-    ];
+  test('the recovery results name only e2e suites that exist', () => {
+    const section = readRepositoryFile('test/bench/results.md').split('\n## Recovery\n')[1]?.split('\n#')[0] ?? '';
+    const rows = [...section.matchAll(/^\| `([a-z-]+)` \|/gm)];
     const known = listE2eSuiteNames();
 
     expect(rows.length).toBeGreaterThan(5);
