@@ -6,32 +6,35 @@ import { join } from 'node:path';
 import type { ActionInputs } from '../harness/action.ts';
 import { expectRunStatus, runActionOnStack } from '../harness/case.ts';
 import { prepareWatchedRelease } from '../harness/interrupted.ts';
-import { getArrayAtPath } from '../harness/json.ts';
 import { apiPaths } from '../harness/kube.ts';
 import { buildImageRef } from '../harness/objects.ts';
 import { createAccountWithPermissions, parsePrintedPermissions } from '../harness/roles.ts';
 import type { SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import { countLostRequests } from '../harness/traffic.ts';
-import { PROMETHEUS_URL } from '../stack/settings.ts';
+import { buildLoopbackUrl } from '../stack/meshes/mesh.ts';
+import { PORT } from '../stack/settings.ts';
 
 const EXTERNAL_METRICS_GROUP = 'external.metrics.k8s.io';
 const EXTERNAL_METRICS_PATH = `/apis/${EXTERNAL_METRICS_GROUP}/v1beta1`;
 const API_SERVICES_PATH = '/apis/apiregistration.k8s.io/v1/apiservices';
 
-const queryRequestCounts = async (namespace: string, isCanary: boolean): Promise<{ all: number; failed: number }> => {
-  const sumRequests = async (code: string): Promise<number> => {
-    const query = `sum(http_requests_total{namespace="${namespace}", pod${isCanary ? '=~' : '!~'}".*canary.*", code=~"${code}"})`;
-    const response = await fetch(`${PROMETHEUS_URL}/api/v1/query?${new URLSearchParams({ query })}`);
-    return Number(getArrayAtPath(await response.json(), 'data', 'result', 0, 'value')[1] ?? 0);
-  };
-  return { failed: await sumRequests('5..'), all: await sumRequests('.*') };
+/**
+ * Reads the pods' current counters. The action dates a web endpoint's counts by the time of its request, so counts from
+ * Prometheus, which are up to a scrape old, would distort the observed share of a step that ends after two seconds.
+ */
+const readRequestCounts = async (namespace: string, isCanary: boolean): Promise<{ all: number; failed: number }> => {
+  const response = await fetch(buildLoopbackUrl(PORT.farmMetrics, '/metrics'));
+  const lines = (await response.text())
+    .split('\n')
+    .filter((line) => line.startsWith('http_requests_total{') && line.includes(`namespace="${namespace}"`))
+    .filter((line) => /\bpod="[^"]*canary/.test(line) === isCanary);
+  const sumValues = (some: readonly string[]): number =>
+    some.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+  return { all: sumValues(lines), failed: sumValues(lines.filter((line) => line.includes('code="5'))) };
 };
 
-/**
- * Responds as both a web endpoint and an External Metrics adapter, with counts from the stack's Prometheus. Returns
- * null for an unknown URL.
- */
+/** Responds as both a web endpoint and an External Metrics adapter. Returns null for an unknown URL. */
 const buildMetricsResponse = async (url: string): Promise<object | null> => {
   if (url.split('?')[0] === EXTERNAL_METRICS_PATH)
     return {
@@ -42,7 +45,7 @@ const buildMetricsResponse = async (url: string): Promise<object | null> => {
     };
   const [, namespace, name] = /\/namespaces\/([\w-]+)\/(counts|error_ratio)\?/.exec(url) ?? [];
   if (namespace === undefined) return null;
-  const { all, failed } = await queryRequestCounts(namespace, url.includes('checkout-canary'));
+  const { all, failed } = await readRequestCounts(namespace, url.includes('checkout-canary'));
   if (name === 'counts') return { all, failed };
   const item = {
     metricName: name,
