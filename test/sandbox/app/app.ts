@@ -49,6 +49,8 @@ export interface Platform {
   onRequest?(request: RecordedRequest): void;
   /** The time series database that stores the scrapes. */
   readonly samples: SeriesStore;
+  /** A second Prometheus replica, whose scrapes follow the first's by `skewMs`. */
+  readonly secondReplica?: { readonly samples: SeriesStore; readonly skewMs: number } | undefined;
   readonly scrapeMs: number;
 }
 
@@ -106,8 +108,8 @@ interface AppState {
   firstOnNewAt: number | null;
 }
 
-const scrapeTarget = ({ platform }: AppState, target: ScrapeTarget, at: number, isGone = false): void => {
-  for (const { labels, value } of target.series) appendSample(platform.samples, labels, at, isGone ? null : value);
+const scrapeTarget = (samples: SeriesStore, target: ScrapeTarget, at: number, isGone = false): void => {
+  for (const { labels, value } of target.series) appendSample(samples, labels, at, isGone ? null : value);
 };
 
 const syncPods = (state: AppState, now: number): void => {
@@ -127,7 +129,8 @@ const syncPods = (state: AppState, now: number): void => {
   }
   for (const [name, pod] of state.pods) {
     if (podStatuses.some((status) => status.name === name)) continue;
-    scrapeTarget(state, pod.target, now, true);
+    for (const replica of [state.platform, state.platform.secondReplica])
+      if (replica !== undefined) scrapeTarget(replica.samples, pod.target, now, true);
     state.pods.delete(name);
   }
 };
@@ -298,7 +301,7 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
     const { isNew, served: userRequests, probes } = pod;
     const activity = { isNew, userRequests, probes, seconds: (now - pod.startedAt) / 1000 };
     for (const sample of scenario.listOwnSeries?.(activity) ?? []) setPodSeries(pod.target, pod.name, sample);
-    scrapeTarget(state, pod.target, now);
+    scrapeTarget(platform.samples, pod.target, now);
     if (scenario.exporter !== 'express') countRequest('/metrics', 200, 4);
   }
   if (pod.isNew && oomSeconds !== undefined && now - pod.startedAt > oomSeconds * 1000) {
@@ -313,11 +316,20 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
  * pkg/observability/metrics/prometheus.go). The next canary's counters start at 0. The other routers keep counting.
  */
 const scrapeRouter = (state: AppState, backends: readonly AppBackend[], now: number): void => {
-  scrapeTarget(state, state.router, now);
+  scrapeTarget(state.platform.samples, state.router, now);
   const hasCanary = backends.some(({ service }) => service === CANARY_SERVICE);
   if (state.scenario.exporter === 'traefik' && !hasCanary) deleteTraefikServiceSeries(state.router, CANARY_SERVICE);
   if (state.scenario.deletesSeriesAtWeightZero !== true) return;
   for (const { service, weight } of backends) if (weight === 0) deleteTraefikServiceSeries(state.router, service);
+};
+
+const scrapeBySecondReplica = ({ platform, pods, router, routerPhase }: AppState, now: number): void => {
+  if (platform.secondReplica === undefined) return;
+  const { samples, skewMs } = platform.secondReplica;
+  const isDue = (phase: number): boolean => isDueThisTick(now - skewMs, platform.scrapeMs, phase);
+  for (const { createdAt, phase, target } of pods.values())
+    if (now >= createdAt + POD_DISCOVERY_MS && isDue(phase)) scrapeTarget(samples, target, now);
+  if (isDue(routerPhase)) scrapeTarget(samples, router, now);
 };
 
 const runAppTick = (state: AppState, now: number): void => {
@@ -330,6 +342,7 @@ const runAppTick = (state: AppState, now: number): void => {
   serveExtraClient(state, backends, now);
   for (const pod of state.pods.values()) probeAndScrapePod(state, pod, now);
   if (isDueThisTick(now, state.platform.scrapeMs, state.routerPhase)) scrapeRouter(state, backends, now);
+  scrapeBySecondReplica(state, now);
 };
 
 export const createApp = (scenario: Scenario, platform: Platform, seed: number): App => {

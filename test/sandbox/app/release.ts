@@ -115,6 +115,7 @@ const createPlatform = (
     restart: (pod) => sandbox.restart('shop', pod, 'OOMKilled'),
     onRequest: (request) => sandbox.recorder.requests.push(request),
     samples: sandbox.prometheus.samples,
+    secondReplica: sandbox.prometheus.replicas[1],
     scrapeMs,
   };
 };
@@ -158,8 +159,10 @@ export const runWithUserTraffic = async <Value>(
 ): Promise<Value> => {
   const { seed } = options;
   const pace = { startDelayMs: (scenario.startSeconds ?? 10) * 1000, stopDelayMs: 5_000, nodes: scenario.nodes ?? 1 };
-  const sandbox = await startSandbox({ ...options, pace, prometheus: { scrapeIntervalMs: NEVER_MS } });
   const scrapeMs = scenario.scrapeSeconds === undefined ? getScrapeIntervalMs(seed) : scenario.scrapeSeconds * 1000;
+  const replicas = { mode: 'at-random', skewMs: Math.ceil(createRandomStream(seed + 1)() * scrapeMs) } as const;
+  const prometheus = { scrapeIntervalMs: NEVER_MS, ...(scenario.hasTwoPrometheusReplicas && { replicas }) };
+  const sandbox = await startSandbox({ ...options, pace, prometheus });
   sandbox.recorder.scrapeIntervalMs = scrapeMs;
   sandbox.cluster.apply(deployed.objects);
   await sleep(HISTORY_MS + pace.startDelayMs + 5_000);

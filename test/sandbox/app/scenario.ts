@@ -118,6 +118,8 @@ export interface Scenario {
   readonly listOwnSeries?: (pod: PodActivity) => readonly ExposedSample[];
   /** The scrape interval of a whole release. By default, the seed decides it. */
   readonly scrapeSeconds?: number;
+  /** True if two Prometheus replicas scrape the app at different moments, and either may answer a query. */
+  readonly hasTwoPrometheusReplicas?: boolean;
   /** How long the app has had users before the release. By default, that is longer than the action reads back. */
   readonly historyMs?: number;
   /** Gives the route a cookie of its own, which has pinned every session to stable before the rollout. */

@@ -27,6 +27,7 @@ import {
   STATUS_DROPS,
   STATUS_HANGS,
 } from './scenario.ts';
+import { TWO_REPLICA_SCENARIOS } from './two-replica-scenarios.ts';
 
 const buildSingleRoute = (ms: number): readonly Route[] => [{ name: '/api', share: 1, ms }];
 const ROUTES_WITH_RARE_CHECKOUT = DEFAULT_APP_ROUTES.map((route) =>
@@ -175,6 +176,7 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   ...BUSY_SCENARIOS,
   ...EXCUSE_SCENARIOS,
   ...GUARD_SCENARIOS,
+  ...TWO_REPLICA_SCENARIOS,
 ];
 
 const SCENARIOS_AT_20_RPS: readonly Scenario[] = [

@@ -1,14 +1,16 @@
 import type { ExposedSample, Labels } from '../counters.ts';
+import { createRandomStream } from '../random.ts';
 import type { SeriesStore } from './samples.ts';
 import { appendSample, getCachedSeriesKey } from './samples.ts';
 
 /**
  * Configures two Prometheus replicas that scrape the same targets at different times. With `in-turn`, they answer
- * queries alternately, as behind a load balancer. With `labelled`, every response has the series of both with a
- * `prometheus_replica` label, as in Thanos without deduplication.
+ * queries alternately, as behind a load balancer. With `at-random`, either one answers each query, as through the API
+ * server's service proxy (`ResourceLocation` in pkg/registry/core/service/storage/storage.go). With `labelled`, every
+ * response has the series of both with a `prometheus_replica` label, as in Thanos without deduplication.
  */
 export interface ReplicaOptions {
-  readonly mode: 'in-turn' | 'labelled';
+  readonly mode: 'in-turn' | 'at-random' | 'labelled';
   /** The time by which the second replica's scrapes follow the first's. */
   readonly skewMs: number;
 }
@@ -29,7 +31,7 @@ export const createPrometheusReplicas = (
   if (options === undefined) return [first];
   const { mode, skewMs } = options;
   const second = { ...first, skewMs, seen: new Map<string, readonly ExposedSample[]>() };
-  return mode === 'in-turn'
+  return mode !== 'labelled'
     ? [first, { ...second, samples: new Map() }]
     : [
         { ...first, labels: { prometheus_replica: 'a' } },
@@ -43,9 +45,10 @@ export const createReplicaSelector = (
   options?: ReplicaOptions,
 ): (() => SeriesStore) => {
   let turn = 0;
+  const random = createRandomStream(options?.skewMs ?? 0);
   return () => {
-    if (options?.mode !== 'in-turn') return replicas[0].samples;
-    turn += 1;
+    if (options === undefined || options.mode === 'labelled') return replicas[0].samples;
+    turn += options.mode === 'in-turn' ? 1 : Math.round(random());
     return (replicas[turn % replicas.length] ?? replicas[0]).samples;
   };
 };

@@ -5,6 +5,7 @@ import { MAX_RAW_SERIES } from './aggregation/size.ts';
 import { createCounterReaderOpener } from './counter-reader.ts';
 import { createPrometheusQueryRunner, type QueryOptions } from './query.ts';
 import type { RunQuery } from './response.ts';
+import { createSameReplicaFetcher } from './same-replica.ts';
 import { fetchQueryHistory, sampleCounterQuery, sampleExpressionQuery } from './sample.ts';
 import { checkPrometheusQueries } from './validate.ts';
 
@@ -22,6 +23,7 @@ export const createPrometheusProvider = (options: QueryOptions, maxRawSeries = M
 
 export const createProviderFromQueryRunner = (runQuery: RunQuery, maxRawSeries = MAX_RAW_SERIES): MetricsProvider => {
   const openReader = createCounterReaderOpener(runQuery, maxRawSeries);
+  const fetchFromSameReplica = createSameReplicaFetcher();
   return {
     check: (queries, signal) => checkPrometheusQueries(runQuery, queries, signal),
     sample: (queries, from, to, signal) =>
@@ -30,7 +32,7 @@ export const createProviderFromQueryRunner = (runQuery: RunQuery, maxRawSeries =
           if (query.kind === 'measured') return sampleExpressionQuery(runQuery, query, { from, to }, signal);
           const reader = await openReader(query, queries, to, signal);
           return reader.ok
-            ? sampleCounterQuery(reader.value, query, { from, to })
+            ? sampleCounterQuery(reader.value, fetchFromSameReplica, query, { from, to })
             : createErrorSample(query, reader.problem);
         }),
       ),

@@ -12,6 +12,7 @@ import {
   getSumCounterSource,
 } from './counter-source.ts';
 import type { PrometheusQueryResult, RunQuery } from './response.ts';
+import type { FetchFromSameReplica } from './same-replica.ts';
 import { sampleExpressionCounters, sampleFullAndShortenedRange } from './sample-expression.ts';
 import { parseBucketUpperBound, toCounterSeries, toHistogramBucketSeries } from './series.ts';
 
@@ -32,10 +33,17 @@ export const sampleExpressionQuery = (
 /** Takes one sample of counters or a histogram, with their points since `from`. */
 export const sampleCounterQuery = async (
   { isAggregated, poll }: CounterReader,
+  fetchFromSameReplica: FetchFromSameReplica,
   query: CounterOrLatencyQuery,
   { from, to }: TimeRange,
 ): Promise<Sample> => {
-  const fetchPoints: FetchPoints = (source) => poll(source, { from: Math.min(from, to), to });
+  const range = { from: Math.min(from, to), to };
+  const requestSource = getRequestCounterSource(query);
+  const requests = poll(requestSource, range);
+  const fetchPoints: FetchPoints = (source) =>
+    source.role === requestSource.role
+      ? requests
+      : fetchFromSameReplica(`${query.version} ${query.metric}`, requests, () => poll(source, range));
   const counts = sampleCountersOrHistogram(query, fetchPoints, to - COUNTER_LOOKBACK_MS);
   const sample = await (query.kind === 'latency' ? addHistogramSums(query, fetchPoints, counts) : counts);
   return isAggregated ? { ...sample, isAggregated } : sample;

@@ -1,8 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { createPrometheusProvider } from '../../../../../src/adapters/providers/prometheus/index.ts';
+import type { PrometheusQueryResult } from '../../../../../src/adapters/providers/prometheus/response.ts';
+import { createSameReplicaFetcher } from '../../../../../src/adapters/providers/prometheus/same-replica.ts';
 import { POD } from '../../../../../src/base/kube/objects.ts';
 import { createListRef } from '../../../../../src/base/kube/refs.ts';
 import type { BoundQuery, Series } from '../../../../../src/base/model/sample.ts';
+import { ok, problem } from '../../../../../src/base/util/units.ts';
 import {
   type Cursors,
   extractCounterIncrements,
@@ -115,7 +118,51 @@ const pollAndSumIncrements = async (source: ReturnType<typeof createTwoReplicaPr
   return totals;
 };
 
-describe.each<ReplicaOptions['mode']>(['in-turn', 'labelled'])('two Prometheus replicas (%s)', (mode) => {
+test.each(['in-turn', 'at-random'] as const)(
+  'requests and failures come from the same replica if the replicas answer %s',
+  async (mode) => {
+    const to = START_TIME + 120_000;
+    const provider = createTwoReplicaProvider(simulateCounters(to, 1), { mode, skewMs: 1_900 });
+    const listScrapeTimes = (series: readonly Series[]) => series.map(({ points }) => points.map(([at]) => at));
+
+    for (let now = START_TIME + 20_000; now <= to; now += POLL_INTERVAL_MS) {
+      const [sample] = await provider.sample([query], START_TIME, now, new AbortController().signal);
+      if (sample?.kind !== 'counters') throw new Error(`the provider gave ${JSON.stringify(sample)}`);
+      expect(sample.failures).toHaveLength(PODS.length);
+      expect(listScrapeTimes(sample.failures)).toEqual(listScrapeTimes(sample.requests));
+    }
+  },
+);
+
+describe('counters whose timestamps differ from those of the requests', () => {
+  const respondAt = async (at: number): Promise<PrometheusQueryResult> =>
+    ok({ type: 'matrix', series: [{ labels: { pod: 'a-1' }, points: [[at, 1]] }] });
+
+  /** Polls once for each function, which gives the response to each attempt. Returns the attempts of each poll. */
+  const countAttempts = async (...polls: ((attempt: number) => Promise<PrometheusQueryResult>)[]) => {
+    const fetchFromSameReplica = createSameReplicaFetcher();
+    const attempts = polls.map(() => 0);
+    for (const [index, respond] of polls.entries())
+      await fetchFromSameReplica('errors', respondAt(1_000), () => {
+        attempts[index] = (attempts[index] ?? 0) + 1;
+        return respond(attempts[index]);
+      });
+    return attempts;
+  };
+  const neverMatch = () => respondAt(2_000);
+
+  test('are queried repeatedly only in the first poll, and again after a match', async () =>
+    expect(await countAttempts(neverMatch, neverMatch, () => respondAt(1_000), neverMatch)).toEqual([20, 1, 1, 20]));
+
+  test('do not make every poll time out', async () => {
+    const timeOut = async (attempt: number): Promise<PrometheusQueryResult> =>
+      attempt < 3 ? respondAt(2_000) : problem({ code: 'metric-no-data', message: 'timeout' } as never);
+
+    expect(await countAttempts(timeOut, timeOut)).toEqual([3, 1]);
+  });
+});
+
+describe.each<ReplicaOptions['mode']>(['in-turn', 'at-random', 'labelled'])('two Prometheus replicas (%s)', (mode) => {
   test.each([200, 1_900, 2_500, 4_800])(
     'counts each request once if the replicas scrape %i ms apart',
     async (skewMs) => {

@@ -1,0 +1,16 @@
+// Releases the realistic application while either of two Prometheus replicas may answer each query.
+import { expect, test } from 'vitest';
+import { runAppScenario } from '../../sandbox/app/release.ts';
+import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
+
+// With these seeds, counters from different replicas look like a slowdown, a hang or a high error rate.
+test.each([
+  ['equal', 2],
+  ['equal-traefik', 5],
+  ['equal-own-queries', 8],
+  ['500-for-5%', 1],
+])('with two Prometheus replicas, %s ends as expected', async (name, seed) => {
+  const scenario = getScenario(`two-replicas/${name}`);
+
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, seed)).status).toBe(scenario.expect);
+});
