@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
 
+const UNAUDITED = { counts: 'two replicas can put the observed share several points off (docs/decisions, metrics)' };
+
 // With these seeds, counters from different replicas look like a slowdown, a hang or a high error rate.
 test.each([
   ['equal', 2],
@@ -12,5 +14,5 @@ test.each([
 ])('with two Prometheus replicas, %s ends as expected', async (name, seed) => {
   const scenario = getScenario(`two-replicas/${name}`);
 
-  expect(parseResultWithLastWeight(await runAppScenario(scenario, seed)).status).toBe(scenario.expect);
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, seed, UNAUDITED)).status).toBe(scenario.expect);
 });
