@@ -28,6 +28,8 @@ export interface HttpOptions {
    * Retry-After header is not retried, and neither is a certificate error or an oversized response.
    */
   readonly retries?: number;
+  /** Closes the connection after the response, so that a load balancer can choose another server for the next one. */
+  readonly closesConnection?: boolean;
 }
 
 export type HttpResult =

@@ -16,3 +16,13 @@ test.each([
 
   expect(parseResultWithLastWeight(await runAppScenario(scenario, seed, UNAUDITED)).status).toBe(scenario.expect);
 });
+
+// With this seed, the canary's first requests come from one replica while the other has no series of failures yet.
+test('with two Prometheus replicas, a version that fails every request stays in the trickle', async () => {
+  const scenario = { ...getScenario('500-for-all-300rps-query'), hasTwoPrometheusReplicas: true };
+
+  const outcome = await runAppScenario(scenario, 2, UNAUDITED);
+
+  expect(parseResultWithLastWeight(outcome).status).toBe('rolled-back');
+  expect(outcome.harmed).toBeLessThanOrEqual(30);
+});

@@ -5,7 +5,7 @@ import { MAX_RAW_SERIES } from './aggregation/size.ts';
 import { createCounterReaderOpener } from './counter-reader.ts';
 import { createPrometheusQueryRunner, type QueryOptions } from './query.ts';
 import type { RunQuery } from './response.ts';
-import { createSameReplicaFetcher } from './same-replica.ts';
+import { createReplicaMatcher, type ReplicaMatcher } from './same-replica.ts';
 import { fetchQueryHistory, sampleCounterQuery, sampleExpressionQuery } from './sample.ts';
 import { checkPrometheusQueries } from './validate.ts';
 
@@ -15,15 +15,18 @@ const MAX_PARALLEL_QUERIES = 6;
  * Creates the provider for Prometheus and compatible APIs (Thanos, Mimir, VictoriaMetrics), reached by URL or through a
  * Service. It only calls GET /api/v1/query.
  */
-export const createPrometheusProvider = (options: QueryOptions, maxRawSeries = MAX_RAW_SERIES): MetricsProvider =>
-  createProviderFromQueryRunner(
-    limitConcurrency(createPrometheusQueryRunner(options), MAX_PARALLEL_QUERIES),
-    maxRawSeries,
-  );
+export const createPrometheusProvider = (options: QueryOptions, maxRawSeries = MAX_RAW_SERIES): MetricsProvider => {
+  const replicas = createReplicaMatcher();
+  const runQuery = createPrometheusQueryRunner({ ...options, hasReplicas: replicas.hasSeenMismatch });
+  return createProviderFromQueryRunner(limitConcurrency(runQuery, MAX_PARALLEL_QUERIES), maxRawSeries, replicas);
+};
 
-export const createProviderFromQueryRunner = (runQuery: RunQuery, maxRawSeries = MAX_RAW_SERIES): MetricsProvider => {
+export const createProviderFromQueryRunner = (
+  runQuery: RunQuery,
+  maxRawSeries = MAX_RAW_SERIES,
+  { fetchFromSameReplica }: ReplicaMatcher = createReplicaMatcher(),
+): MetricsProvider => {
   const openReader = createCounterReaderOpener(runQuery, maxRawSeries);
-  const fetchFromSameReplica = createSameReplicaFetcher();
   return {
     check: (queries, signal) => checkPrometheusQueries(runQuery, queries, signal),
     sample: (queries, from, to, signal) =>

@@ -16,6 +16,8 @@ export interface QueryOptions {
   readonly cluster: Pick<Cluster, 'proxy'>;
   /** The timeout for each query. Defaults to 10s. */
   readonly timeoutMs?: number;
+  /** True once responses suggest that the address leads to several Prometheus replicas. */
+  readonly hasReplicas?: () => boolean;
 }
 
 interface RawQueryResult {
@@ -80,9 +82,11 @@ type UrlAddress = Address & { readonly kind: 'url' };
 type ServiceAddress = Address & { readonly kind: 'service' };
 
 const createDirectQuerySender =
-  ({ spec, http, timeoutMs = TIMEOUT_MS }: QueryOptions, address: UrlAddress): SendQuery =>
+  ({ spec, http, timeoutMs = TIMEOUT_MS, hasReplicas }: QueryOptions, address: UrlAddress): SendQuery =>
   async (url, signal) => {
-    const response = await http.get(url.href, { headers: spec.headers, ca: spec.ca, timeoutMs, signal });
+    // A ClusterIP picks a replica for each connection, so a repeated query on an open one would reach the same replica.
+    const connection = hasReplicas?.() === true && { closesConnection: true };
+    const response = await http.get(url.href, { headers: spec.headers, ca: spec.ca, timeoutMs, signal, ...connection });
     if (response.kind === 'unreachable')
       return buildPrometheusUnreachableResult(`${response.message}${suggestServiceAddress(address, response.message)}`);
     return { result: parseQueryReply(response.status, response.body, response.retryAfterMs), body: response.body };

@@ -43,7 +43,7 @@ export const sampleCounterQuery = async (
   const fetchPoints: FetchPoints = (source) =>
     source.role === requestSource.role
       ? requests
-      : fetchFromSameReplica(`${query.version} ${query.metric}`, requests, () => poll(source, range));
+      : fetchFromSameReplica(`${query.version} ${query.metric}`, requests, source.selector, () => poll(source, range));
   const counts = sampleCountersOrHistogram(query, fetchPoints, to - COUNTER_LOOKBACK_MS);
   const sample = await (query.kind === 'latency' ? addHistogramSums(query, fetchPoints, counts) : counts);
   return isAggregated ? { ...sample, isAggregated } : sample;

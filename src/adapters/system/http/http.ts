@@ -94,6 +94,7 @@ const sendWithRetries = async (
   const headers = [...options.headers];
   if (!headers.some(([name]) => name.toLowerCase() === 'user-agent')) headers.unshift(['user-agent', userAgent]);
   if (authorization !== null) headers.push(['authorization', authorization]);
+  if (options.closesConnection === true) headers.push(['connection', 'close']);
   const deadline = AbortSignal.timeout(options.timeoutMs);
   const signal = AbortSignal.any([options.signal, deadline]);
   try {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createPrometheusProvider } from '../../../../../src/adapters/providers/prometheus/index.ts';
 import type { PrometheusQueryResult } from '../../../../../src/adapters/providers/prometheus/response.ts';
-import { createSameReplicaFetcher } from '../../../../../src/adapters/providers/prometheus/same-replica.ts';
+import { createReplicaMatcher } from '../../../../../src/adapters/providers/prometheus/same-replica.ts';
 import { POD } from '../../../../../src/base/kube/objects.ts';
 import { createListRef } from '../../../../../src/base/kube/refs.ts';
 import type { BoundQuery, Series } from '../../../../../src/base/model/sample.ts';
@@ -140,10 +140,10 @@ describe('counters whose timestamps differ from those of the requests', () => {
 
   /** Polls once for each function, which gives the response to each attempt. Returns the attempts of each poll. */
   const countAttempts = async (...polls: ((attempt: number) => Promise<PrometheusQueryResult>)[]) => {
-    const fetchFromSameReplica = createSameReplicaFetcher();
+    const { fetchFromSameReplica } = createReplicaMatcher();
     const attempts = polls.map(() => 0);
     for (const [index, respond] of polls.entries())
-      await fetchFromSameReplica('errors', respondAt(1_000), () => {
+      await fetchFromSameReplica('errors', respondAt(1_000), 'failures_total', () => {
         attempts[index] = (attempts[index] ?? 0) + 1;
         return respond(attempts[index]);
       });
