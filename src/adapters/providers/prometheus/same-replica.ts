@@ -3,19 +3,20 @@
 // would look like scrapes without a request, or like a changed error rate or mean latency.
 
 import { compileSelector, type LabelledSeries } from '../../../base/promql/selectors.ts';
+import { ok } from '../../../base/util/units.ts';
 import type { PrometheusQueryResult } from './response.ts';
 
 /** Two replicas that answer at random need two attempts on average. A release has hundreds of polls to get right. */
 const MAX_ATTEMPTS = 20;
 
 /**
- * Repeats `fetchCounters`, which reads `selector`, until the replica that returned `requests` answers it. `key` names
- * the metric and version.
+ * Returns the counters of the replica that returned `requests`, and repeats `fetchCounters` if needed. `key` names the
+ * metric and version. `rawSelector` selects the counters, or is null if the responses are computed and so lack labels.
  */
 export type FetchFromSameReplica = (
   key: string,
   requests: Promise<PrometheusQueryResult>,
-  selector: string,
+  rawSelector: string | null,
   fetchCounters: () => Promise<PrometheusQueryResult>,
 ) => Promise<PrometheusQueryResult>;
 
@@ -33,15 +34,11 @@ const hasSharedScrape = (requests: readonly LabelledSeries[], counters: readonly
   return requests.some((series) => listScrapeKeys(series).some((key) => scrapes.has(key)));
 };
 
-/**
- * An empty response has no timestamp. But if the requests include a series that the selector matches, the response is
- * from a replica that has not scraped the first failures yet, and they would count as successes.
- */
-const selectsAnySeries = (selector: string, requests: readonly LabelledSeries[]): boolean => {
-  const compiled = compileSelector(selector);
-  if (!compiled.ok) return false;
+const selectSeries = (rawSelector: string | null, series: readonly LabelledSeries[]): readonly LabelledSeries[] => {
+  const compiled = rawSelector === null ? null : compileSelector(rawSelector);
+  if (!compiled?.ok) return [];
   const { matchesName, matchesLabels } = compiled.value;
-  return requests.some(
+  return series.filter(
     ({ labels }) => matchesName(labels['__name__'] ?? '') && matchesLabels(new Map(Object.entries(labels))),
   );
 };
@@ -53,15 +50,17 @@ const selectsAnySeries = (selector: string, requests: readonly LabelledSeries[])
 export const createReplicaMatcher = (): ReplicaMatcher => {
   const unmatchedKeys = new Set<string>();
   let hasSeenMismatch = false;
-  const fetchFromSameReplica: FetchFromSameReplica = async (key, pendingRequests, selector, fetchCounters) => {
+  const fetchFromSameReplica: FetchFromSameReplica = async (key, pendingRequests, rawSelector, fetchCounters) => {
     const attempts = unmatchedKeys.has(key) ? 1 : MAX_ATTEMPTS;
     for (let attempt = 1; ; attempt += 1) {
       const [requests, counters] = await Promise.all([pendingRequests, fetchCounters()]);
       if (!requests.ok || !counters.ok || requests.value.series.length === 0) return counters;
-      const isMatch =
-        counters.value.series.length === 0
-          ? !selectsAnySeries(selector, requests.value.series)
-          : hasSharedScrape(requests.value.series, counters.value.series);
+      const isSameScrape = hasSharedScrape(requests.value.series, counters.value.series);
+      // Failures are usually some of the requests' series. These also correct an empty response from a replica that has
+      // not scraped the first failures yet, which would make them count as successes.
+      const selected = isSameScrape ? [] : selectSeries(rawSelector, requests.value.series);
+      if (selected.length > 0) return ok({ ...requests.value, series: selected });
+      const isMatch = isSameScrape || counters.value.series.length === 0;
       hasSeenMismatch ||= !isMatch;
       if (isMatch) unmatchedKeys.delete(key);
       else unmatchedKeys.add(key);

@@ -40,10 +40,12 @@ export const sampleCounterQuery = async (
   const range = { from: Math.min(from, to), to };
   const requestSource = getRequestCounterSource(query);
   const requests = poll(requestSource, range);
-  const fetchPoints: FetchPoints = (source) =>
-    source.role === requestSource.role
-      ? requests
-      : fetchFromSameReplica(`${query.version} ${query.metric}`, requests, source.selector, () => poll(source, range));
+  const fetchPoints: FetchPoints = (source) => {
+    if (source.role === requestSource.role) return requests;
+    const isRaw = !isAggregated && (source.histogramFunction ?? requestSource.histogramFunction) === undefined;
+    const rawSelector = isRaw ? source.selector : null;
+    return fetchFromSameReplica(`${query.version} ${query.metric}`, requests, rawSelector, () => poll(source, range));
+  };
   const counts = sampleCountersOrHistogram(query, fetchPoints, to - COUNTER_LOOKBACK_MS);
   const sample = await (query.kind === 'latency' ? addHistogramSums(query, fetchPoints, counts) : counts);
   return isAggregated ? { ...sample, isAggregated } : sample;
