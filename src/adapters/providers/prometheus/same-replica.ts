@@ -9,14 +9,19 @@ import type { PrometheusQueryResult } from './response.ts';
 /** Two replicas that answer at random need two attempts on average. A release has hundreds of polls to get right. */
 const MAX_ATTEMPTS = 20;
 
+interface RawSelectors {
+  readonly requests: string;
+  readonly counters: string;
+}
+
 /**
  * Returns the counters of the replica that returned `requests`, and repeats `fetchCounters` if needed. `key` names the
- * metric and version. `rawSelector` selects the counters, or is null if the responses are computed and so lack labels.
+ * metric and version. `selectors` is null if the responses are computed and so lack labels.
  */
 export type FetchFromSameReplica = (
   key: string,
   requests: Promise<PrometheusQueryResult>,
-  rawSelector: string | null,
+  selectors: RawSelectors | null,
   fetchCounters: () => Promise<PrometheusQueryResult>,
 ) => Promise<PrometheusQueryResult>;
 
@@ -34,13 +39,26 @@ const hasSharedScrape = (requests: readonly LabelledSeries[], counters: readonly
   return requests.some((series) => listScrapeKeys(series).some((key) => scrapes.has(key)));
 };
 
-const selectSeries = (rawSelector: string | null, series: readonly LabelledSeries[]): readonly LabelledSeries[] => {
-  const compiled = rawSelector === null ? null : compileSelector(rawSelector);
-  if (!compiled?.ok) return [];
+const selectSeries = (selector: string, series: readonly LabelledSeries[]): readonly LabelledSeries[] => {
+  const compiled = compileSelector(selector);
+  if (!compiled.ok) return [];
   const { matchesName, matchesLabels } = compiled.value;
   return series.filter(
     ({ labels }) => matchesName(labels['__name__'] ?? '') && matchesLabels(new Map(Object.entries(labels))),
   );
+};
+
+/**
+ * Failures are usually some of the requests' series, and can then be taken from those. This also corrects an empty
+ * response from a replica that has not scraped the first failures yet, which would make them count as successes.
+ */
+const selectCountersFromRequests = (
+  selectors: RawSelectors,
+  requests: readonly LabelledSeries[],
+  counters: readonly LabelledSeries[],
+): readonly LabelledSeries[] => {
+  const isSubset = selectSeries(selectors.requests, counters).length === counters.length;
+  return isSubset ? selectSeries(selectors.counters, requests) : [];
 };
 
 /**
@@ -50,16 +68,16 @@ const selectSeries = (rawSelector: string | null, series: readonly LabelledSerie
 export const createReplicaMatcher = (): ReplicaMatcher => {
   const unmatchedKeys = new Set<string>();
   let hasSeenMismatch = false;
-  const fetchFromSameReplica: FetchFromSameReplica = async (key, pendingRequests, rawSelector, fetchCounters) => {
+  const fetchFromSameReplica: FetchFromSameReplica = async (key, pendingRequests, selectors, fetchCounters) => {
     const attempts = unmatchedKeys.has(key) ? 1 : MAX_ATTEMPTS;
     for (let attempt = 1; ; attempt += 1) {
       const [requests, counters] = await Promise.all([pendingRequests, fetchCounters()]);
       if (!requests.ok || !counters.ok || requests.value.series.length === 0) return counters;
       const isSameScrape = hasSharedScrape(requests.value.series, counters.value.series);
-      // Failures are usually some of the requests' series. These also correct an empty response from a replica that has
-      // not scraped the first failures yet, which would make them count as successes.
-      const selected = isSameScrape ? [] : selectSeries(rawSelector, requests.value.series);
-      if (selected.length > 0) return ok({ ...requests.value, series: selected });
+      if (!isSameScrape && selectors !== null) {
+        const series = selectCountersFromRequests(selectors, requests.value.series, counters.value.series);
+        if (series.length > 0) return ok({ ...requests.value, series });
+      }
       const isMatch = isSameScrape || counters.value.series.length === 0;
       hasSeenMismatch ||= !isMatch;
       if (isMatch) unmatchedKeys.delete(key);

@@ -43,8 +43,8 @@ export const sampleCounterQuery = async (
   const fetchPoints: FetchPoints = (source) => {
     if (source.role === requestSource.role) return requests;
     const isRaw = !isAggregated && (source.histogramFunction ?? requestSource.histogramFunction) === undefined;
-    const rawSelector = isRaw ? source.selector : null;
-    return fetchFromSameReplica(`${query.version} ${query.metric}`, requests, rawSelector, () => poll(source, range));
+    const selectors = isRaw ? { requests: requestSource.selector, counters: source.selector } : null;
+    return fetchFromSameReplica(`${query.version} ${query.metric}`, requests, selectors, () => poll(source, range));
   };
   const counts = sampleCountersOrHistogram(query, fetchPoints, to - COUNTER_LOOKBACK_MS);
   const sample = await (query.kind === 'latency' ? addHistogramSums(query, fetchPoints, counts) : counts);

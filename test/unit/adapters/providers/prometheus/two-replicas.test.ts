@@ -144,7 +144,7 @@ describe('counters whose timestamps differ from those of the requests', () => {
     const { fetchFromSameReplica } = createReplicaMatcher();
     const attempts = polls.map(() => 0);
     for (const [index, respond] of polls.entries())
-      await fetchFromSameReplica('errors', respondAt(1_000), 'failures_total', () => {
+      await fetchFromSameReplica('errors', respondAt(1_000), null, () => {
         attempts[index] = (attempts[index] ?? 0) + 1;
         return respond(attempts[index]);
       });
@@ -168,10 +168,21 @@ describe('failures that are some of the requests', () => {
   const failed = { labels: { ...succeeded.labels, code: '500' }, points: [[1_000, 9]] } as const;
   const respondWith = async (...series: LabelledSeries[]): Promise<PrometheusQueryResult> =>
     ok({ type: 'matrix', series });
-  const fetchFailures = (rawSelector: string | null, response: LabelledSeries[]) =>
-    createReplicaMatcher().fetchFromSameReplica('errors', respondWith(succeeded, failed), rawSelector, () =>
-      respondWith(...response),
+  const fetchFailures = (counters: string | null, response: LabelledSeries[]) =>
+    createReplicaMatcher().fetchFromSameReplica(
+      'errors',
+      respondWith(succeeded, failed),
+      counters === null ? null : { requests: 'requests_total{code!="429"}', counters },
+      () => respondWith(...response),
     );
+
+  test('are not taken from the requests if those lack some of them', async () => {
+    const response = ['500', '429'].map(
+      (code): LabelledSeries => ({ labels: { ...failed.labels, code }, points: [[500, 2]] }),
+    );
+
+    expect(await fetchFailures('requests_total{code=~"5..|429"}', response)).toEqual(await respondWith(...response));
+  });
 
   test.each<[string, LabelledSeries[]]>([
     ['has not scraped them yet', []],
