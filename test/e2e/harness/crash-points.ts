@@ -17,7 +17,8 @@ const isStateWrite = ({ request }: ProxiedWrite): boolean =>
 const WAITING_STAGE = /\/(settle|bake|stable-ready|drain)\b/;
 
 /** Matches the stages from which a killed rollout is returned to stable. */
-const REVERSIBLE_STAGE = /^(before any state|preparing|progressing|rolling-back)|^promoting\/(capacity|all-traffic)/;
+const REVERSIBLE_STAGE =
+  /^(before any state|preparing|progressing|rolling-back)|^promoting\/(capacity|all-traffic|full-load)/;
 
 /**
  * Returns null during `promoting/commit`, because rollback may be unavailable from its first request, which removes a
