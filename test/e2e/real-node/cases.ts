@@ -36,7 +36,7 @@ export interface RealNodeCase extends RealNodeSetup {
   /** The case's name on the command line, and the suffix of its namespace. */
   readonly name: string;
   readonly title: string;
-  /** True if the case must run alone. A JVM that shares the CPU fails its probes. */
+  /** True if the case must run alone. A JVM, or many pods that start at once, fail their probes on a shared CPU. */
   readonly runsAlone?: boolean;
   /** True if the case runs the image of the repository's Dockerfile. */
   readonly needsCliImage?: boolean;

@@ -79,6 +79,7 @@ export const GROUP_CASE: RealNodeCase = {
   title: 'a chart with three services, a worker and a migration: one bad service, then a good release',
   app: 'express',
   loads: SERVICES.map((name) => ({ host: `${name}.group.test`, rps: 12 })),
+  runsAlone: true,
   deploy: installChart,
   play: runGroupCase,
 };

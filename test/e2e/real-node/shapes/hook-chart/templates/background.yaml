@@ -13,6 +13,8 @@ spec:
         - name: app
           image: "{{ .Values.image }}"
           args: [sh, -c, 'test $FAULT != bad-worker || exit 1; trap exit TERM; sleep 2147483647 & wait']
+          # Without a probe, a crashing container is ready for a moment, and Helm 3's `--wait` ignores minReadySeconds.
+          startupProbe: { exec: { command: [sh, -c, 'test $FAULT != bad-worker'] }, periodSeconds: 2, timeoutSeconds: 10 }
           resources: { requests: { cpu: 5m } }
 ---
 apiVersion: batch/v1
