@@ -31,7 +31,7 @@ const buildFaultTableRows = (results: ReadonlyMap<FaultCase, TrialResult>): read
 };
 
 /** More concurrent cases would starve two cores, and then no component responds in time. */
-const CONCURRENT_CASES = { full: 9, short: 6 } as const;
+const CONCURRENT_CASES = 6;
 const SHORT_FORM_CASE_COUNT = 6;
 
 const selectFaultCases = ({ seed, full }: SuiteContext): readonly FaultCase[] => {
@@ -51,11 +51,11 @@ export const faultsSuite: E2eSuite = {
   runsAlone: 'full',
   releases: 4,
   run: async (context) => {
-    const { claims, full, seed } = context;
+    const { claims, seed } = context;
     const results = new Map<FaultCase, TrialResult>();
     await runInParallelEnvironments(
       selectFaultCases(context),
-      full ? CONCURRENT_CASES.full : CONCURRENT_CASES.short,
+      CONCURRENT_CASES,
       (name) => openStackEnvironment(context, `faults-${name}`),
       async (environment, faultCase) => {
         // GitHub is not under test here, so it is down in a random fifth of the cases.
