@@ -276,10 +276,12 @@ const checkStep = (
     ({ at, text }) => at >= from && at <= to && text.includes(`Canary weight is ${step.weight}%`),
   );
   const firstAt = Math.max(selectBetween(requests.canary, start, end)[0]?.at ?? start, confirmation?.at ?? start);
+  // A router that applies the weight late lowers the share, so a fault says how late it was.
+  const timing = `first canary request after ${firstAt - (confirmation?.at ?? start)} ms, step ended ${to - firstAt} ms later`;
   return [
     ...step.metrics.flatMap((metric) => checkStepMetric(run, findLatencyColumn(run, deployment), step, metric, sent)),
     ...(sent === null ? [] : checkPrintedLatency(run, deployment, index, sent.inStep)),
-    ...checkObservedShare(step, select(firstAt, end)),
+    ...checkObservedShare(step, select(firstAt, end)).map((fault) => `${fault} (${timing})`),
   ];
 };
 
