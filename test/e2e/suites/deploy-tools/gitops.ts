@@ -124,10 +124,11 @@ const releaseCommit = (team: Team, workflow: Workflow, title: string, expected: 
     return outcome;
   });
 
-/** The release has one step, because Argo CD writes back the weights that it read at the start of a sync. */
+/** The release has one step and no trickle, because Argo CD writes back the weights that it read as a sync began. */
 const releaseWhileMainMoves = async (team: Team, workflow: Workflow, expected: string): Promise<void> => {
   await team.push(buildConfigFile([20], '30s'));
   await releaseCommit(team, workflow, 'good, while main moves', expected, {
+    addedInputs: { trickle: 'false' },
     duringCanary: () => pushRouteChange(team),
   });
   await team.push(buildConfigFile());
