@@ -3,7 +3,7 @@
 FROM registry.k8s.io/kubectl:v1.34.3 AS kubectl
 
 # Alpine has the `sh` and `sleep` that the watchdog needs.
-FROM node:24-alpine
+FROM node:26-alpine
 COPY --from=kubectl /bin/kubectl /usr/local/bin/kubectl
 COPY package.json LICENSE /opt/canary-rollout/
 COPY bin /opt/canary-rollout/bin/

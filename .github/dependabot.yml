@@ -8,6 +8,12 @@ updates:
     groups:
       npm:
         patterns: ["*"]
+    # docs/decisions/build-and-tests.md says why these two stay behind.
+    ignore:
+      - dependency-name: "@types/node"
+        update-types: ["version-update:semver-major"]
+      - dependency-name: undici
+        update-types: ["version-update:semver-major"]
     commit-message:
       prefix: build
       include: scope

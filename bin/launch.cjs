@@ -1,7 +1,9 @@
 // Checks the Node version, then loads the bundle. Old versions must be able to parse this file.
 const needed = Number(require('../package.json').engines.node.replace(/\D/g, ''));
+// Pipelines written for version 1.1 have this Node.js. The action runs on it, so the bundle does too.
+const OLDEST_WORKING_VERSION = 24;
 
-if (Number(process.versions.node.split('.')[0]) < needed) {
+if (Number(process.versions.node.split('.')[0]) < OLDEST_WORKING_VERSION) {
   console.error(
     `canary-rollout needs Node.js ${needed} or later, but this is ${process.version}. Install a current version from https://nodejs.org`,
   );

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { build, type OutputOptions, type Plugin } from 'rolldown';
 
 /**
- * Most commands never call these libraries. The last five are imported by the Kubernetes client, so our code cannot
+ * Most commands never call these libraries. The last four are imported by the Kubernetes client, so our code cannot
  * defer them with `import()`. A library that is imported by its default export cannot be listed.
  */
 const LAZY_LIBRARIES = [
@@ -15,7 +15,6 @@ const LAZY_LIBRARIES = [
   '@prometheus-io/lezer-promql',
   'log-update',
   're2js',
-  'jsonpath-plus',
   'openid-client',
   'socks',
   'socks-proxy-agent',

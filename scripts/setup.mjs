@@ -1,4 +1,4 @@
-// Makes a fresh clone ready: dependencies by the lock file, Node 24 among them. Runs on any Node that npm runs on, and in a
+// Makes a fresh clone ready: dependencies by the lock file, Node 26 among them. Runs on any Node that npm runs on, and in a
 // script of its own (`predemo`, `pretest`): the shell of a script goes on with the Node that it found first.
 import { execSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -25,6 +25,6 @@ const isInstalled = () => {
 
 if (!isInstalled()) {
   console.log('Installing dependencies (first run only) …');
-  // npm checks `engines` against the Node that runs npm. Our scripts run on the Node 24 that this installs.
+  // npm checks `engines` against the Node that runs npm. Our scripts run on the Node 26 that this installs.
   execSync('npm ci --loglevel=error', { stdio: 'inherit' });
 }

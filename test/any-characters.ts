@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /**
  * Generates any Unicode character, like fast-check's `unit: 'binary'`. That option builds a table of all 1.1 million

@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: FULL=1 npm test
       - run: FULL=1 npm run test:slow
@@ -43,10 +43,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
@@ -75,10 +75,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
@@ -86,8 +86,8 @@ jobs:
           post-cleanup: none
       - run: npm ci
       - run: test/e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
-      # Root, because missing Debian packages are installed.
-      - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e:node -- --kubeconfig "$RUNNER_TEMP/kind.yaml" --registry localhost:5001
+      # Root, because missing Debian packages are installed. The runner's default JDK is too old for the Spring app.
+      - run: sudo --preserve-env=HOME env "PATH=$JAVA_HOME_25_X64/bin:$PATH" npm run e2e:node -- --kubeconfig "$RUNNER_TEMP/kind.yaml" --registry localhost:5001
 
   explore:
     name: random releases and planted defects
@@ -99,7 +99,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: npm run explore -- --count 5000 --from $(date +%y%m%d)0000
       - if: always()

@@ -74,6 +74,14 @@ describe.concurrent('the npm package', () => {
       const { code, stdout, stderr } = await laptop.run(['status'], { NODE_OPTIONS: `--require ${oldNodeShim}` });
 
       expect([code, stdout]).toEqual([2, '']);
-      expect(stderr).toMatch(/^canary-rollout needs Node\.js 24 or later[^\n]*\n$/);
+      expect(stderr).toMatch(/^canary-rollout needs Node\.js 26 or later[^\n]*\n$/);
+    }));
+
+  test('the CLI still starts on Node.js 24, which pipelines for version 1.1 have', () =>
+    runOnLaptop({}, async (laptop) => {
+      const shim = laptop.write('old.cjs', "Object.defineProperty(process.versions, 'node', { value: '24.0.0' });");
+      const { code, stderr } = await laptop.run(['--version'], { NODE_OPTIONS: `--require ${shim}` });
+
+      expect([code, stderr]).toEqual([0, '']);
     }));
 });

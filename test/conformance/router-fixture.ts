@@ -1,4 +1,4 @@
-import type fc from 'fast-check';
+import type * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { RuleId } from '../../src/base/findings/catalog/index.ts';
 import type { Finding } from '../../src/base/findings/finding.ts';

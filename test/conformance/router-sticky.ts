@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createFencingGuard } from '../../src/base/kube/fencing-tokens.ts';
 import type { Target } from '../../src/base/model/target.ts';
@@ -53,15 +53,15 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
     return current.ok ? current.value : current.problem;
   };
   /** Runs the body on the fixture's snapshot, and on each random snapshot that the router accepts. */
-  const runOnValidSnapshots = (
+  const runOnValidSnapshots = async (
     body: (started: ClusterSnapshot, original: Json, initial: ClusterSnapshot) => void,
-  ): void => {
+  ): Promise<void> => {
     const runIfValid = (snapshot: ClusterSnapshot): void => {
       if (listErrorRules(snapshot).length > 0) return;
       const { world: started, original } = driver.enter(snapshot);
       body(started, original, snapshot);
     };
-    fc.assert(fc.property(worlds, runIfValid), { numRuns: 15, examples: [[world]] });
+    await fc.assert(fc.property(worlds, runIfValid), { numRuns: 15, examples: [[world]] });
   };
   if (listErrorRules(world).length > 0) return;
 

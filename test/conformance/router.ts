@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RuleId } from '../../src/base/findings/catalog/index.ts';
 import { createFencingGuard, readFencingToken } from '../../src/base/kube/fencing-tokens.ts';
@@ -560,8 +560,8 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
         expectNeverEmpty(driver.restore(rolledBack, corruptOriginal));
       });
 
-      test('restores the original spec of any valid route after any sequence of weights', () => {
-        fc.assert(
+      test('restores the original spec of any valid route after any sequence of weights', async () => {
+        await fc.assert(
           fc.property(
             fixture.worlds,
             fc.array(fc.constantFrom(0, ...weights), { minLength: 1, maxLength: 6 }),

@@ -3,13 +3,7 @@
  * ended.
  */
 export type TriggerPhase =
-  | 'checking'
-  | 'preparing'
-  | 'progressing'
-  | 'promoting'
-  | 'committed'
-  | 'rolling-back'
-  | 'over';
+  'checking' | 'preparing' | 'progressing' | 'promoting' | 'committed' | 'rolling-back' | 'over';
 
 export type FaultyServer = 'api' | 'metrics' | 'github';
 

@@ -51,7 +51,7 @@ export const shrinkSchedule = async (
   maxAttempts: number,
 ): Promise<ScheduleResult> => {
   let [shortest, remainingAttempts] = [failing, maxAttempts];
-  for (let isShorter = true; isShorter; ) {
+  for (let isShorter = true; isShorter;) {
     isShorter = false;
     for (const simpler of listSimplerSchedules(shortest.schedule)) {
       if (remainingAttempts === 0) return shortest;

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { loadKubeconfig } from '../../src/base/kubeconfig/load.ts';
@@ -115,7 +115,7 @@ test('no kubeconfig error leaks part of a credential, however the kubeconfig is 
   const warnings: Error[] = [];
   const onWarning = (warning: Error): void => void warnings.push(warning);
   process.on('warning', onWarning);
-  fc.assert(
+  await fc.assert(
     fc.property(
       anyMangledKubeconfig,
       fc.constantFrom('input', 'environment'),
@@ -140,8 +140,8 @@ test('no kubeconfig error leaks part of a credential, however the kubeconfig is 
   expect(rejectedCount).toBeGreaterThan(PROPERTY_OPTIONS.numRuns / 10);
 });
 
-test('the masks cover every credential in a mangled kubeconfig, both as given and decoded', () => {
-  fc.assert(
+test('the masks cover every credential in a mangled kubeconfig, both as given and decoded', async () => {
+  await fc.assert(
     fc.property(anyMangledKubeconfig, ({ given, credentials, how }) => {
       const input = given.trim();
       fc.pre(input !== '' && getLoadError(input, 'input') === '');
@@ -161,8 +161,8 @@ test('the masks cover every credential in a mangled kubeconfig, both as given an
   );
 });
 
-test('an encoded kubeconfig loads like the plain one, and its credentials are still masked', () => {
-  fc.assert(
+test('an encoded kubeconfig loads like the plain one, and its credentials are still masked', async () => {
+  await fc.assert(
     fc.property(
       anyKubeconfig,
       fc.constantFrom('base64', 'base64url', 'UTF-16 in base64', 'a JSON string'),

@@ -57,7 +57,7 @@ const GAUGE_TYPE_LINE = /^[ \t]*#[ \t]+TYPE[ \t]+"?([^\s"]{1,500})"?[ \t]+gauge[
  * allocate millions of strings at once.
  */
 function* iterateLines(text: string): Generator<string> {
-  for (let from = 0; from < text.length; ) {
+  for (let from = 0; from < text.length;) {
     const to = text.indexOf('\n', from);
     yield text.slice(from, to === -1 ? text.length : to);
     from = to === -1 ? text.length : to + 1;

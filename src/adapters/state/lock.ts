@@ -36,9 +36,7 @@ export type LockAcquisition =
 
 /** The result of renewing a Lease. `gone` means that the Lease does not exist. */
 export type LeaseRenewal =
-  | ({ readonly kind: 'saved' } & LeaseProof)
-  | Exclude<StateWriteResult, { kind: 'saved' }>
-  | { readonly kind: 'gone' };
+  ({ readonly kind: 'saved' } & LeaseProof) | Exclude<StateWriteResult, { kind: 'saved' }> | { readonly kind: 'gone' };
 
 /**
  * The lock for one Deployment's rollouts. A single request always decides which run gets it: either the creation of the

@@ -18,7 +18,8 @@ const findLatestContainerStart = (statuses: readonly ContainerStatus[]): string 
   statuses
     .map((status) => asString(status.state?.running?.startedAt) ?? '')
     .filter((text) => RFC3339_UTC_TIMESTAMP.test(text))
-    .reduce((newest, text) => (text > newest ? text : newest), '');
+    .toSorted()
+    .at(-1) ?? '';
 
 const buildPodRestartFingerprint = (pod: KubeObject): string => {
   // Init containers are included, because a mesh sidecar, which counts the pod's requests, may run as an init

@@ -21,8 +21,7 @@ export type Json = null | boolean | number | string | readonly Json[] | { readon
  * thrown.
  */
 export type Result<Value, Problem> =
-  | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly problem: Problem };
+  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly problem: Problem };
 
 export const ok = <Value>(value: Value): { ok: true; value: Value } => ({ ok: true, value });
 export const problem = <Problem>(reason: Problem): { ok: false; problem: Problem } => ({ ok: false, problem: reason });

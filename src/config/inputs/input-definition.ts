@@ -1,16 +1,6 @@
 /** The format of an input's value. Each format is explained in docs/reference/inputs.md. */
 export type InputType =
-  | 'string'
-  | 'number'
-  | 'boolean'
-  | 'choice'
-  | 'duration'
-  | 'list'
-  | 'path'
-  | 'url'
-  | 'yaml'
-  | 'headers'
-  | 'pem';
+  'string' | 'number' | 'boolean' | 'choice' | 'duration' | 'list' | 'path' | 'url' | 'yaml' | 'headers' | 'pem';
 
 export interface InputDefinition {
   readonly name: string;

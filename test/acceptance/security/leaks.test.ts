@@ -1,5 +1,5 @@
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { buildPullRequestEvent } from '../../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
@@ -68,7 +68,7 @@ describe.concurrent('a credential', () => {
     `never leaks a credential meant for %s, even if it is malformed or misplaced (seed ${SEED})`,
     (name) =>
       inShop(ON_PULL_REQUEST, async (shop) => {
-        for (const { secret, how, place } of fc.sample(anyCase, {
+        for (const { secret, how, place } of await fc.sample(anyCase, {
           seed: SEED + name.length,
           numRuns: CASES_PER_INPUT,
         })) {
@@ -89,7 +89,7 @@ describe.concurrent('a credential', () => {
   test(
     'leaves no valid credential in the cluster, the reports or the state after a release',
     inShop({ ...ON_PULL_REQUEST, rps: 100 }, async (shop) => {
-      const [header = '', parameter = ''] = fc.sample(anyCredential, { seed: SEED, numRuns: 2 });
+      const [header = '', parameter = ''] = await fc.sample(anyCredential, { seed: SEED, numRuns: 2 });
       const release = await runIsolatedRelease(shop, {
         metrics: ERRORS_METRIC,
         kubeconfig: shop.cluster.kubeconfig(),

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildFormPostRequest, findXmlElementText } from '../../../src/adapters/providers/auth/credentials.ts';
 import { createAuthenticators } from '../../../src/adapters/providers/auth/index.ts';
 import { signAwsRequest } from '../../../src/adapters/providers/auth/sigv4.ts';
@@ -48,8 +48,8 @@ const anySigningCase = fc.record({
   time: fc.constant('20260301T100000Z'),
 });
 
-const compareSignaturesWithBotocore = ({ python }: MotoServer): void => {
-  const cases = fc.sample(anySigningCase, { numRuns: 2_000, seed: SEED });
+const compareSignaturesWithBotocore = async ({ python }: MotoServer): Promise<void> => {
+  const cases = await fc.sample(anySigningCase, { numRuns: 2_000, seed: SEED });
   const output = execFileSync(python, [join(import.meta.dirname, 'sign.py')], { input: JSON.stringify(cases) });
   const botocoreSignatures: readonly string[] = JSON.parse(String(output));
   const mismatches = cases.filter(({ request, params, keys, scope }, index) => {
@@ -162,7 +162,7 @@ const runner = await startTestHttpServer((_request, response) =>
   response.end(JSON.stringify({ value: buildJwt({ sub: OIDC_SUBJECT }) })),
 );
 try {
-  compareSignaturesWithBotocore(moto);
+  await compareSignaturesWithBotocore(moto);
   await createIamRole(moto);
   await verifyOidcLogin(moto, buildOidcEnv(runner.origin));
 } finally {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { RecordedRun } from '../../audit/record.ts';
+import { BIN } from '../stack/settings.ts';
 import { getStringAtPath, getValueAtPath } from './json.ts';
 import { startRecordingRun } from './suite-audit.ts';
 
@@ -11,6 +12,8 @@ const ROOT = join(import.meta.dirname, '../../..');
 /** The bundle under test: the shipped one, unless `CANARY_E2E_BUNDLE` names another. */
 export const BUNDLE = process.env['CANARY_E2E_BUNDLE'] ?? join(ROOT, 'dist/index.js');
 const POST_BUNDLE = join(BUNDLE, '../post.js');
+/** GitHub's runner starts the action with an older Node.js than the project uses. */
+const RUNNER_NODE = join(BIN, 'runnernode/bin/node');
 
 export type ActionInputs = Readonly<Record<string, string>>;
 
@@ -137,7 +140,7 @@ const spawnStep = (
   hasOwnSession: boolean,
 ): ChildProcess => {
   const inputs = Object.entries({ ...readDefaultInputs(), ...stepInputs });
-  return spawn(process.execPath, [state === null ? BUNDLE : POST_BUNDLE], {
+  return spawn(RUNNER_NODE, [state === null ? BUNDLE : POST_BUNDLE], {
     cwd: join(files.folder, 'workspace'),
     // Linux shares CPU time among sessions first. A separate session keeps the action from starving the load generator
     // in this one.

@@ -53,7 +53,7 @@ export const createGatewayGrpcSender = (host: string, headers: RequestHeaders = 
 export const waitUntilAppResponds = async (sender: RequestSender, otherVersion?: string): Promise<void> => {
   const deadline = Date.now() + 30_000;
   let hasOtherResponded = otherVersion === undefined;
-  for (let consecutiveSuccesses = 0; consecutiveSuccesses < 20 || !hasOtherResponded; ) {
+  for (let consecutiveSuccesses = 0; consecutiveSuccesses < 20 || !hasOtherResponded;) {
     const reply = await sender.send().catch(() => null);
     const code = reply === null || reply.version === 'none' ? 0 : reply.code;
     consecutiveSuccesses = code === 200 ? consecutiveSuccesses + 1 : 0;

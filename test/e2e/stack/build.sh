@@ -28,6 +28,7 @@ declare -A PIN=(
   [gatewayapi]=1.5.1  # CRDs only; the version that Traefik's conformance report covers
   [httproute]=1.5.1   # Gateway API version for the experimental HTTPRoute CRD
   [tcproute]=1.6.1    # Gateway API version for the TCPRoute CRD
+  [runnernode]=24.16.0 # conda-forge: the major version of Node.js that `runs.using` in action.yml names
   [kwok]=0.8.0
   [traefik]=3.7.1      # conda-forge
   [traefikcrds]=3.7.10 # CRDs only, from its Go module
@@ -62,7 +63,7 @@ declare -A PIN=(
   [actionlint]=1.7.12 # conda-forge
   [act]=0.2.87        # conda-forge
 )
-TIER1=(etcd kubernetes gatewayapi tcproute kwok traefik traefikcrds)
+TIER1=(runnernode etcd kubernetes gatewayapi tcproute kwok traefik traefikcrds)
 MESHES=(istio contour envoy)
 ROUTERS=(knative smi apisix openshift emissary f5 skipper)
 RIVALS=(flagger argo)
@@ -400,6 +401,11 @@ build_redis() {
   install_conda "$BIN/redis" "redis-server=$1"
 }
 
+build_runnernode() {
+  rm -rf "$BIN/runnernode"
+  install_conda "$BIN/runnernode" "nodejs=$1"
+}
+
 build_kustomize() { conda_programs "kustomize=$1" kustomize; }
 build_helmfile() { conda_programs "helmfile=$1" helmfile; }
 build_actionlint() { conda_programs "actionlint=$1" actionlint; }
@@ -451,7 +457,7 @@ build() {
     echo "$name ${PIN[$name]}: current"
     return
   fi
-  command -v go >/dev/null || { echo "Go 1.26 is needed to build $name" >&2; exit 1; }
+  command -v go >/dev/null || { echo "Go 1.27 is needed to build $name" >&2; exit 1; }
   echo "$name ${PIN[$name]}: building"
   started=$SECONDS
   work=$(mktemp -d)

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RE2JS } from 're2js';
 import { describe, expect, test } from 'vitest';
 import { nginxPreviewFields } from '../../../src/adapters/routers/nginx/preview.ts';
@@ -68,7 +68,7 @@ describe('header patterns in `preview` and `match`', () => {
     expect(parseHeaderRoutingInput(text).ok).toBe(false);
   });
 
-  test("a search with the route's regex selects the same values as a full match with the user's", () => {
+  test("a search with the route's regex selects the same values as a full match with the user's", async () => {
     const tokens =
       String.raw`a b , ; " - . \. \\ \d | ( ) (a|b) [^a] [\d-a] [,-a] ["&&] * + ? {2} {0,2} {1,3} {2,} ^ $ \b`.split(
         ' ',
@@ -81,7 +81,7 @@ describe('header patterns in `preview` and `match`', () => {
     // Node 24 misreads an inline flag: `^(?i:x|[a])$` does not match `A` there, although it does in RE2 and PCRE.
     const toJavaScriptRegex = (source: string) =>
       source.startsWith('^(?i:') ? new RegExp(source.replace('(?i:', '(?:'), 'i') : new RegExp(source);
-    fc.assert(
+    await fc.assert(
       fc.property(sources, values, (parts, otherValues) => {
         const text = parts.join('');
         const headerRouting = parseHeaderRoutingInput(`header x regex ${text}`);

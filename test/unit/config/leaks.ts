@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** This many consecutive characters of a credential in a message count as a leak, not a coincidence. */
 const MIN_LEAK_LENGTH = 12;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { renderMigrationSummary } from '../../../src/migrate/print/report.ts';
@@ -157,7 +157,7 @@ describe('migrating an Argo Rollout', () => {
     ).toMatchObject(config);
   });
 
-  test('converts any sequence of Rollout steps, and never silently drops an approval', () => {
+  test('converts any sequence of Rollout steps, and never silently drops an approval', async () => {
     const anyStep = fc.oneof(
       fc.constantFrom(0, 10, 50, 100).map(buildWeightStep),
       fc.constantFrom<object>(timedPause, manualPause, headerRouteStep),
@@ -171,7 +171,9 @@ describe('migrating an Argo Rollout', () => {
           formatMigrationRows(result, 'by-hand').includes('reviewers'),
       ).toBe(steps.includes(manualPause));
     };
-    fc.assert(fc.property(fc.array(anyStep, { maxLength: 6 }), fc.boolean(), expectApprovalKept), { numRuns: 150 });
+    await fc.assert(fc.property(fc.array(anyStep, { maxLength: 6 }), fc.boolean(), expectApprovalKept), {
+      numRuns: 150,
+    });
   });
 
   test('asks for the output of `kustomize build` if a Rollout is only a patch', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { StepMetric } from '../../../src/base/model/rollout.ts';
 import { renderJobSummary } from '../../../src/report/comment.ts';
@@ -16,8 +16,8 @@ const anyMetricWithoutData: fc.Arbitrary<StepMetric> = fc.oneof(
   fc.constant(buildErrorStepMetric([0, 0], [0, 500], { verdict: 'pass' })),
 );
 
-test('shows a finished step as passed only if one of its metrics had data', () => {
-  fc.assert(
+test('shows a finished step as passed only if one of its metrics had data', async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyMetricWithoutData, { minLength: 1, maxLength: 3 }),
       fc.boolean(),

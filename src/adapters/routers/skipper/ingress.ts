@@ -74,7 +74,7 @@ const findServicesSharingWeights = (
 ): ReadonlySet<string> => {
   const services = new Set([stable]);
   if (canary !== null) services.add(canary);
-  for (let previousSize = 0; previousSize < services.size; ) {
+  for (let previousSize = 0; previousSize < services.size;) {
     previousSize = services.size;
     for (const { backends } of groups)
       if (backends.some(({ service }) => services.has(service)))

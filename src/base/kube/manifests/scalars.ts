@@ -58,7 +58,7 @@ export const resolvePlainScalar = (text: string): ScalarValue => {
 const decodeUtf8 = (bytes: Uint8Array): string => {
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   let text = '';
-  for (let index = 0; index < bytes.length; ) {
+  for (let index = 0; index < bytes.length;) {
     const first = bytes[index] ?? 0;
     const length = 1 + [0xc0, 0xe0, 0xf0].filter((leadByte) => first >= leadByte).length;
     const character = first < 0x80 ? String.fromCharCode(first) : decoder.decode(bytes.subarray(index, index + length));

@@ -49,8 +49,7 @@ export type Slowdown =
  * cause a rollback. A `lasting` one can.
  */
 export type SlowdownState =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'warming' | 'lasting'; readonly slowdown: Slowdown };
+  { readonly kind: 'none' } | { readonly kind: 'warming' | 'lasting'; readonly slowdown: Slowdown };
 
 /**
  * Returns the milliseconds per histogram unit, or null if neither `unit` nor the metric name reveals the unit.

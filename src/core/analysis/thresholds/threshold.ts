@@ -19,9 +19,7 @@ import type { ReferenceScale } from './totals.ts';
  * usable value from the other version.
  */
 export type ThresholdResult =
-  | { readonly kind: 'fine' }
-  | { readonly kind: 'failed'; readonly why: string }
-  | { readonly kind: 'unknown' };
+  { readonly kind: 'fine' } | { readonly kind: 'failed'; readonly why: string } | { readonly kind: 'unknown' };
 
 /**
  * Checks a measured value against a metric's thresholds. A value equal to a threshold passes. `max-increase` and

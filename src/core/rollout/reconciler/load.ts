@@ -119,8 +119,7 @@ export const findLoadTarget = (
 
 type CompletedRequest = LoadRequestResult & { readonly kind: 'completed'; readonly pod: string | null };
 type RequestAttempt =
-  | CompletedRequest
-  | (UnsentLoadRequest & { readonly version: VersionRole; readonly pod?: string | null });
+  CompletedRequest | (UnsentLoadRequest & { readonly version: VersionRole; readonly pod?: string | null });
 
 const sendLoadRequest = async (
   state: GeneratorState,

@@ -20,7 +20,7 @@ const computeSha256 = (content: string | Uint8Array): string => createHash('sha2
 
 const listTarFileHashes = (tar: Buffer): readonly string[] => {
   const files: string[] = [];
-  for (let offset = 0; offset + BLOCK_BYTES <= tar.length; ) {
+  for (let offset = 0; offset + BLOCK_BYTES <= tar.length;) {
     const header = tar.subarray(offset, offset + BLOCK_BYTES);
     const readTarHeaderField = ([start, end]: readonly [number, number]): string =>
       header.toString('utf8', start, end).split('\0')[0] ?? '';

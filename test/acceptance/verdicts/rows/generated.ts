@@ -2,13 +2,7 @@
 import type { Row } from '../row.ts';
 
 type Threshold =
-  | 'min'
-  | 'min with unit'
-  | 'max'
-  | 'max with unit'
-  | 'max in the wrong unit'
-  | 'max-increase'
-  | 'max-decrease';
+  'min' | 'min with unit' | 'max' | 'max with unit' | 'max in the wrong unit' | 'max-increase' | 'max-decrease';
 
 /** Builds `sum(rate(…))` of a series, with the row's selector and range. */
 type SumRate = (series: string, matcher?: string) => string;

@@ -3,12 +3,7 @@ import { join } from 'node:path';
 import type { StackFolders } from '../settings.ts';
 
 export type MeshJob =
-  | 'istio-gateway'
-  | 'contour-gateway'
-  | 'ingress-nginx'
-  | 'envoy-gateway'
-  | 'envoy-gateway-merged'
-  | 'skipper';
+  'istio-gateway' | 'contour-gateway' | 'ingress-nginx' | 'envoy-gateway' | 'envoy-gateway-merged' | 'skipper';
 
 const getTargetsFolder = ({ run }: StackFolders): string => join(run, 'targets');
 const getTargetsFile = (folders: StackFolders, job: MeshJob): string => join(getTargetsFolder(folders), `${job}.json`);

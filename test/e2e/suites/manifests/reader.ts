@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 export type ManifestReadResult =
-  | { readonly ok: true; readonly value: readonly unknown[] }
-  | { readonly ok: false; readonly problem: string };
+  { readonly ok: true; readonly value: readonly unknown[] } | { readonly ok: false; readonly problem: string };
 
 const SCRIPT = join(import.meta.dirname, '../../../../scripts/read-manifests.ts');
 

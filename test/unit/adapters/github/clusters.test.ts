@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { GitHubClient } from '../../../../src/adapters/github/client.ts';
 import { type CombinedReporter, createGroupReporter } from '../../../../src/adapters/github/clusters/reporter.ts';
@@ -119,7 +119,7 @@ afterEach(() => void vi.useRealTimers());
 
 describe('the combined report for all clusters', () => {
   test("keeps one comment with every cluster's result, in any order of the jobs' requests", async () => {
-    const inAnyOrder = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (scheduler, hasProgress) => {
+    const inAnyOrder = fc.property(fc.scheduler(), fc.boolean(), async (scheduler, hasProgress) => {
       const github = await createOfflineGitHub();
       const client = createInProcessClient(github, (route) => scheduler.schedule(Promise.resolve(), route));
       const jobs = WAVES.flat().map(async (name) => {
@@ -230,7 +230,7 @@ describe('the combined report for all services', () => {
   const ALL_SERVICES_STATUS = 'canary-rollout/shop (all services in eu)';
 
   test("keeps one comment with every service's result, in any order of the jobs' requests", async () => {
-    const inAnyOrder = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (scheduler, hasProgress) => {
+    const inAnyOrder = fc.property(fc.scheduler(), fc.boolean(), async (scheduler, hasProgress) => {
       const github = await createOfflineGitHub();
       const client = createInProcessClient(github, (route) => scheduler.schedule(Promise.resolve(), route));
       const jobs = SERVICES.map((name) =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { albRouter } from '../../../../src/adapters/routers/alb/alb.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { albRouter } from '../../../../src/adapters/routers/alb/alb.ts';
 import { skipperRouter } from '../../../../src/adapters/routers/skipper/skipper.ts';
@@ -113,7 +113,7 @@ describe('malformed weight annotations of ALB and Skipper', () => {
     expect(Object(Object.prototype).weight).toBeUndefined();
   });
 
-  test('no router method throws on random annotation text', () => {
+  test('no router method throws on random annotation text', async () => {
     const fragmentArbitrary = fc.oneof(
       fc.json({ maxDepth: 6 }),
       fc.constantFrom(
@@ -125,7 +125,7 @@ describe('malformed weight annotations of ALB and Skipper', () => {
       ),
       fc.string(),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fragmentArbitrary, fragmentArbitrary, (first, second) => {
         for (const text of [
           first,
@@ -140,7 +140,7 @@ describe('malformed weight annotations of ALB and Skipper', () => {
     );
   });
 
-  test('no router method throws on a random saved state', () => {
+  test('no router method throws on a random saved state', async () => {
     const key = toCacheKey(buildIngressRef());
     const member = fc.constantFrom(
       'index',
@@ -157,7 +157,7 @@ describe('malformed weight annotations of ALB and Skipper', () => {
     const stateArbitrary = fc
       .array(fc.oneof(record, fc.jsonValue()), { maxLength: 3 })
       .map((list) => ({ [key]: list }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(stateArbitrary, fc.jsonValue()), (state) => {
         const saved: Json = JSON.parse(JSON.stringify(state));
         runRouterMethods(albRouter, buildAlbIngress(buildActionJson(`[${buildTargetGroupJson('1')}]`)), saved);

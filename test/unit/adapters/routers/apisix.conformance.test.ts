@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { apisixRouter } from '../../../../src/adapters/routers/apisix/apisix.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { ObjectRef } from '../../../../src/base/kube/refs.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { appMeshRouter } from '../../../../src/adapters/routers/appmesh.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { createObjectRef, type ObjectRef } from '../../../../src/base/kube/refs.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { consulRouter } from '../../../../src/adapters/routers/consul.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { UnknownRecord } from '../../../../src/base/util/shape.ts';

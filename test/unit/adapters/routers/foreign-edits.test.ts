@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { apisixRouter } from '../../../../src/adapters/routers/apisix/apisix.ts';
 import { contourRouter } from '../../../../src/adapters/routers/contour.ts';
@@ -190,8 +190,8 @@ describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the ro
     return withUpdatedObject(snapshot, ref, { ...getSnapshotObject(snapshot, ref), spec: buildSpec(lists) });
   };
 
-  test('rollback and restore keep all other backends, and leave no rule with a total weight of 0', () => {
-    fc.assert(
+  test('rollback and restore keep all other backends, and leave no rule with a total weight of 0', async () => {
+    await fc.assert(
       fc.property(rulesArbitrary, fc.constantFrom(100, 5000, 10_000), editsArbitrary, (lists, weight, edits) => {
         const start = createClusterSnapshot([
           { ref, object: buildObjectForRef(ref, buildSpec(lists.map((list) => list.map(format.write)))) },

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe } from 'vitest';
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';

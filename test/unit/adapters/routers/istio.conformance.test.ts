@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { istioRouter } from '../../../../src/adapters/routers/istio/istio.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';

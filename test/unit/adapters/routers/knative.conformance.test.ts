@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { knativeRouter } from '../../../../src/adapters/routers/knative.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nginxRouter } from '../../../../src/adapters/routers/nginx/nginx.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { defineRouterConformanceTests } from '../../../conformance/router.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { replicasRouter } from '../../../../src/adapters/routers/replicas.ts';
 import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, SERVICE } from '../../../../src/base/kube/objects.ts';
 import { createObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { replicasRouter } from '../../../../src/adapters/routers/replicas.ts';
 import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
@@ -60,8 +60,8 @@ const buildCache = (
 const original = { stableReplicas: 4 };
 
 describe("the canary's share of pods", () => {
-  test('chooses the fewest canary pods whose share reaches the requested weight', () => {
-    fc.assert(
+  test('chooses the fewest canary pods whose share reaches the requested weight', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 9990 }), fc.integer({ min: 1, max: 2000 }), (weight, stable) => {
         const pods = countCanaryPodsForWeight(weight, stable) ?? 0;
 
@@ -72,8 +72,8 @@ describe("the canary's share of pods", () => {
     );
   });
 
-  test('converts a pod share back to a pod count that has the same share', () => {
-    fc.assert(
+  test('converts a pod share back to a pod count that has the same share', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 500 }), fc.integer({ min: 1, max: 500 }), (canary, stable) => {
         const share = computeCanaryShareOfPods(canary, stable);
         const pods = countCanaryPodsForWeight(share, stable) ?? 0;
@@ -170,8 +170,8 @@ describe('the replicas router', () => {
     expect([planCanaryReplicas(2), planCanaryReplicas(4), planCanaryReplicas(7)]).toEqual([4, 4, 7]);
   });
 
-  test('still reads the planned pod share after stable has scaled up', () => {
-    fc.assert(
+  test('still reads the planned pod share after stable has scaled up', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 60 }),
         fc.integer({ min: 0, max: 60 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { selectorRouter } from '../../../../src/adapters/routers/selector.ts';
 import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { emissaryRouter } from '../../../../src/adapters/routers/emissary.ts';
 import { nginxRouter } from '../../../../src/adapters/routers/nginx/nginx.ts';
@@ -83,8 +83,8 @@ describe.each([
     spec,
   });
 
-  test('no router method throws on a random spec or saved state', () => {
-    fc.assert(
+  test('no router method throws on a random spec or saved state', async () => {
+    await fc.assert(
       fc.property(
         malformedSpecArbitrary,
         fc.option(malformedSpecArbitrary),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { skipperRouter } from '../../../../src/adapters/routers/skipper/skipper.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { ObjectRef } from '../../../../src/base/kube/refs.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { smiRouter } from '../../../../src/adapters/routers/smi.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { ObjectRef } from '../../../../src/base/kube/refs.ts';

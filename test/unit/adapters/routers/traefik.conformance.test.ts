@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { traefikRouter } from '../../../../src/adapters/routers/traefik/traefik.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { ObjectRef } from '../../../../src/base/kube/refs.ts';

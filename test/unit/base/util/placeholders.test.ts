@@ -1,5 +1,5 @@
 import { parser } from '@prometheus-io/lezer-promql';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   bindPlaceholders,
@@ -71,11 +71,11 @@ describe('query placeholders', () => {
     );
   });
 
-  test("no value of a quoted placeholder changes the query's syntax tree", () => {
+  test("no value of a quoted placeholder changes the query's syntax tree", async () => {
     const toSyntaxTree = (query: string): string => parser.parse(query).toString();
     const query = 'sum(rate(up{a="{{pods}}",b=\'{{arm}}\'}[{{window}}])) / scalar(x{c!~"{{route}}"})';
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyUnicodeString(),
         fc.string({ unit: fc.constantFrom('"', "'", '\\', '}', '\n', 'a') }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePercentEncoding } from '../../../../src/base/util/percent-encoding.ts';
 import { createSecretFragmentRedactor, createSecretRedactor } from '../../../../src/base/util/redact.ts';
@@ -23,10 +23,10 @@ describe('secret redaction', () => {
     expect(createSecretFragmentRedactor(['checkout', 'not found'])(text)).toBe(text);
   });
 
-  test('never leaves twelve consecutive characters of a secret visible', () => {
+  test('never leaves twelve consecutive characters of a secret visible', async () => {
     const anyText = fc.string({ unit: fc.constantFrom('a', 'b', 'C', '1', ' '), minLength: 12, maxLength: 40 });
 
-    fc.assert(
+    await fc.assert(
       fc.property(anyText, fc.array(anyText), fc.nat(20), (secret, otherTexts, cutOffset) => {
         const redacted = createSecretFragmentRedactor([secret])(
           [...otherTexts, secret.slice(cutOffset), secret].join('-'),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseRouterScrapeInput, parseScrapeInput } from '../../../../src/config/providers/scrape.ts';
 import { parseConfigToSpec } from '../../../../src/config/read.ts';
@@ -19,8 +19,8 @@ const anyHostilePath = fc
   .map((pieces) => pieces.join(''));
 
 describe('scrape address inputs', () => {
-  test('parses the port and path of `scrape`, and defaults the path to /metrics', () => {
-    fc.assert(
+  test('parses the port and path of `scrape`, and defaults the path to /metrics', async () => {
+    await fc.assert(
       fc.property(anyPort, fc.option(anyPath), (port, path) => {
         expect(parseScrapeInput(`:${port}${path ?? ''}`)).toEqual({
           ok: true,
@@ -31,8 +31,8 @@ describe('scrape address inputs', () => {
     );
   });
 
-  test("parses the namespace, Service, port and path of a router's scrape address", () => {
-    fc.assert(
+  test("parses the namespace, Service, port and path of a router's scrape address", async () => {
+    await fc.assert(
       fc.property(anyPort, fc.option(anyPath), (port, path) => {
         expect(parseRouterScrapeInput(`service://edge/traefik:${port}${path ?? ''}`)).toEqual({
           ok: true,
@@ -52,8 +52,8 @@ describe('scrape address inputs', () => {
     expect(parseRouterScrapeInput('auto').ok).toBe(false);
   });
 
-  test('an accepted scrape path never escapes the pod proxy URL', () => {
-    fc.assert(
+  test('an accepted scrape path never escapes the pod proxy URL', async () => {
+    await fc.assert(
       fc.property(anyHostilePath, (text) => {
         for (const result of [
           parseScrapeInput(`:9102/${text}`),

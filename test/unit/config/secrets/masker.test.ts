@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createSecretMasker, type SecretMasker } from '../../../../src/config/secrets/masker.ts';
 import { parseHelmCommand } from '../../../../src/releases/whole-release/helm/command.ts';
@@ -66,8 +66,8 @@ describe('a password-like value', () => {
 
   test.each(Object.keys(SECRET_SOURCES))(
     'masks a password-like value from %s, however an error quotes it',
-    (source) => {
-      fc.assert(
+    async (source) => {
+      await fc.assert(
         fc.property(anyPassword, fc.constantFrom(...quotings), (value, quote) => {
           const secrets = createSecretMasker();
           SECRET_SOURCES[source]?.(secrets, value);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { BoundQuery } from '../../../../src/base/model/sample.ts';
 import { checkThresholds } from '../../../../src/core/analysis/thresholds/threshold.ts';
@@ -92,7 +92,7 @@ const buildMetricsText = (failed: number): string => {
 
 describe('equivalent queries', () => {
   test('equivalent error-rate queries all pass or fail according to the actual error rate', async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       anyErrorRateQuery,
       anyOf(0.5, 1, 5),
       anyOf(0, 3, 20, 500),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { formatFindingWithPosition } from '../../../../src/base/findings/position.ts';
 import type { RawConfigText } from '../../../../src/config/create-reader.ts';
@@ -62,8 +62,8 @@ const expectNoLeak = (text: RawConfigText, secret: string): void => {
 };
 
 describe('credentials in config errors', () => {
-  test('no config message leaks a credential, however its input is mangled', () => {
-    fc.assert(
+  test('no config message leaks a credential, however its input is mangled', async () => {
+    await fc.assert(
       fc.property(
         anyCredentialTemplate,
         anyCredential,
@@ -80,10 +80,10 @@ describe('credentials in config errors', () => {
     );
   });
 
-  test('no config message leaks a credential that was put into the wrong input', () => {
+  test('no config message leaks a credential that was put into the wrong input', async () => {
     const anyInput = fc.constantFrom(...INPUTS.map(({ name }) => name));
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyCredentialTemplate,
         anyCredential,
@@ -99,10 +99,10 @@ describe('credentials in config errors', () => {
     );
   });
 
-  test('no config message leaks a credential from any line of the config file', () => {
+  test('no config message leaks a credential from any line of the config file', async () => {
     const anyLineIndex = fc.constantFrom(...VALID_CONFIG_FILE.split('\n').keys());
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyCredentialTemplate,
         anyCredential,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { formatFindingWithPosition } from '../../../../src/base/findings/position.ts';
 import type { RawConfigText } from '../../../../src/config/create-reader.ts';
@@ -63,8 +63,8 @@ describe('arbitrary config text', () => {
     expect(crashingInputs).toEqual([]);
   });
 
-  test('any config either parses, or gives one-line errors whose positions are inside the file', () => {
-    fc.assert(
+  test('any config either parses, or gives one-line errors whose positions are inside the file', async () => {
+    await fc.assert(
       fc.property(anyRawConfig, (text) => {
         const result = parseConfigToSpec(text, TEST_ADAPTER_CATALOG);
 
@@ -84,8 +84,8 @@ describe('arbitrary config text', () => {
     );
   });
 
-  test('listInputSecrets never throws, and never returns a secret shorter than 3 characters', () => {
-    fc.assert(
+  test('listInputSecrets never throws, and never returns a secret shorter than 3 characters', async () => {
+    await fc.assert(
       fc.property(anyInputs, (inputs) => {
         for (const secret of listInputSecrets(inputs)) expect(secret.length).toBeGreaterThanOrEqual(3);
       }),
@@ -124,8 +124,8 @@ describe('arbitrary config text with a valid target in the inputs', () => {
   const target = { deployment: 'checkout', namespace: 'shop', kubeconfig: 'kube.yml', context: 'production', page: '' };
   const anyConfigWithUrgentCommand = fc.tuple(anyRawConfig, fc.constantFrom('status', 'pause', 'abort', 'sweep'));
 
-  test('config errors never block status, pause, abort or sweep if inputs name the target', () => {
-    fc.assert(
+  test('config errors never block status, pause, abort or sweep if inputs name the target', async () => {
+    await fc.assert(
       fc.property(anyConfigWithUrgentCommand, ([text, command]) => {
         const result = parseConfigToSpec(
           { ...text, inputs: { ...text.inputs, ...target, command } },
@@ -142,8 +142,8 @@ describe('arbitrary config text with a valid target in the inputs', () => {
     );
   });
 
-  test('each config error that rejects `promote` becomes a warning for an urgent command', () => {
-    fc.assert(
+  test('each config error that rejects `promote` becomes a warning for an urgent command', async () => {
+    await fc.assert(
       fc.property(anyConfigWithUrgentCommand, ([text, command]) => {
         const urgentResult = parseConfigToSpec(
           { ...text, inputs: { ...text.inputs, ...target, command } },
@@ -161,8 +161,8 @@ describe('arbitrary config text with a valid target in the inputs', () => {
     );
   });
 
-  test('returns a Spec for a release command, and a control request for a control command', () => {
-    fc.assert(
+  test('returns a Spec for a release command, and a control request for a control command', async () => {
+    await fc.assert(
       fc.property(anyCommand, fc.option(anyDamagedFile), (command, file) => {
         const { image, ...others } = { ...VALID_INPUTS, ...target };
         const inputs = { ...others, ...(command === 'rollback' ? {} : { image }), command };
@@ -186,8 +186,8 @@ describe('valid inputs', () => {
     .map((tenths) => tenths.sort((a, b) => a - b).map((tenth) => tenth * 10));
   const separator = fc.constantFrom(',', ', ', '\n', ',\n', ' , ');
 
-  test('weights survive formatting and parsing, with any separator', () => {
-    fc.assert(
+  test('weights survive formatting and parsing, with any separator', async () => {
+    await fc.assert(
       fc.property(weights, separator, (points, delimiter) => {
         const inputs = { ...VALID_INPUTS, weights: points.map(formatWeightInput).join(delimiter) };
 
@@ -199,8 +199,8 @@ describe('valid inputs', () => {
     );
   });
 
-  test('`until` accepts each configured weight, and no other weight', () => {
-    fc.assert(
+  test('`until` accepts each configured weight, and no other weight', async () => {
+    await fc.assert(
       fc.property(weights, fc.integer({ min: 1, max: 1_000 }), (points, tenth) => {
         const untilWeight = tenth * 10;
         const inputs = {
@@ -224,11 +224,11 @@ describe('valid inputs', () => {
     );
   });
 
-  test('lower-cases approvers, strips the `@`, and removes duplicates', () => {
+  test('lower-cases approvers, strips the `@`, and removes duplicates', async () => {
     const login = fc.stringMatching(/^[A-Za-z0-9](?:-?[A-Za-z0-9]){0,18}$/);
     const anyLogins = fc.uniqueArray(login, { minLength: 1, maxLength: 8, selector: (name) => name.toLowerCase() });
 
-    fc.assert(
+    await fc.assert(
       fc.property(anyLogins, separator, fc.constantFrom('', '@'), (logins, delimiter, sign) => {
         const approvers = [...logins, ...logins].map((name) => sign + name).join(delimiter);
 
@@ -244,8 +244,8 @@ describe('valid inputs', () => {
     );
   });
 
-  test('durations survive formatting and parsing', () => {
-    fc.assert(
+  test('durations survive formatting and parsing', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 120 * 3_600 }), (seconds) => {
         const text = formatDurationInput(seconds * 1_000);
 

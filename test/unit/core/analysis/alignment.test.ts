@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { OpenReading } from '../../../../src/base/model/metric.ts';
 import { alignCanaryAndStableScrapes } from '../../../../src/core/analysis/counting/alignment.ts';
@@ -39,9 +39,9 @@ describe('time alignment of canary and stable readings', () => {
     ]);
   });
 
-  test('counts each of stable’s failures once, whatever its rates and the offset of the scrapes', () => {
+  test('counts each of stable’s failures once, whatever its rates and the offset of the scrapes', async () => {
     const failureCounts = fc.array(fc.integer({ min: 0, max: 100 }), { minLength: 1, maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(failureCounts, fc.integer({ min: 1, max: 29 }), (failures, offset) => {
         const stable = [0, ...failures, 0].map((count, index) => buildReading('s', 30 * index, 100, count));
         const readings = stable.slice(1).map((_, index) => buildReading('c', 30 * index + offset, 10));

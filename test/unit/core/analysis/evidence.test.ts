@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Evidence, RequestCounts } from '../../../../src/base/model/evidence.ts';
 import {
@@ -91,8 +91,8 @@ const anyTicks = anyTicksWithCounts(anyCountsUpTo(2_000, 20), anyCountsUpTo(100_
 // --- Property tests ---
 
 describe('properties of the evidence score', () => {
-  test('the evidence score matches an independent reference implementation', () => {
-    fc.assert(
+  test('the evidence score matches an independent reference implementation', async () => {
+    await fc.assert(
       fc.property(anyTicks, anySettings, (ticks, settings) => {
         expectCloseTo(scoreTicks(ticks, settings), computeReferenceScore(ticks, settings));
       }),
@@ -100,7 +100,7 @@ describe('properties of the evidence score', () => {
     );
   });
 
-  test('the evidence score matches a computation with exact fractions', () => {
+  test('the evidence score matches a computation with exact fractions', async () => {
     const anyFewCounts = fc.array(
       fc.record({
         subject: anyCountsUpTo(20, 4).filter(({ requests }) => requests > 0),
@@ -108,7 +108,7 @@ describe('properties of the evidence score', () => {
       }),
       { maxLength: 4 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anyFewCounts, (countPairs) => {
         const ticks = countPairs.map(({ subject, reference }) => buildTick(subject, reference));
 
@@ -118,8 +118,8 @@ describe('properties of the evidence score', () => {
     );
   });
 
-  test('the evidence for each risk ratio upper bound matches the reference implementation', () => {
-    fc.assert(
+  test('the evidence for each risk ratio upper bound matches the reference implementation', async () => {
+    await fc.assert(
       fc.property(anyTicks, anySettings, (ticks, settings) => {
         const { upperBoundLogRatios } = accumulateEvidence(ticks, settings);
 
@@ -134,7 +134,7 @@ describe('properties of the evidence score', () => {
     );
   });
 
-  test('one more canary failure never lowers the score, and one more stable failure never raises it', () => {
+  test('one more canary failure never lowers the score, and one more stable failure never raises it', async () => {
     const withOneMoreFailure = (
       ticks: readonly EvidenceObservation[],
       tickIndex: number,
@@ -145,7 +145,7 @@ describe('properties of the evidence score', () => {
           ? { ...observation, [version]: { ...observation[version], failures: observation[version].failures + 1 } }
           : observation,
       );
-    fc.assert(
+    await fc.assert(
       fc.property(anyTicks, fc.nat(20), anySettings, (ticks, tickIndex, settings) => {
         const before = scoreTicks(ticks, settings);
 
@@ -160,13 +160,13 @@ describe('properties of the evidence score', () => {
     );
   });
 
-  test('the score does not depend on how a step’s requests are split into polls, or on their order', () => {
+  test('the score does not depend on how a step’s requests are split into polls, or on their order', async () => {
     const parts = fc.array(fc.record({ size: fc.integer({ min: 1, max: 9 }), k: fc.nat(9), m: fc.nat(9) }), {
       minLength: 1,
       maxLength: 6,
     });
     const anyRequestSplit = fc.record({ n: fc.integer({ min: 1, max: 50 }), rest: fc.integer({ min: 1, max: 900 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(anyRequestSplit, parts, anySettings, ({ n, rest }, pieces, settings) => {
         const split = pieces.map(({ size, k, m }) =>
           buildTick(buildCounts(n * size, Math.min(k, n * size)), buildCounts(rest * size, Math.min(m, rest * size))),
@@ -187,14 +187,14 @@ describe('properties of the evidence score', () => {
     );
   });
 
-  test('the evidence stays finite and survives a JSON round trip for any counter values', () => {
+  test('the evidence stays finite and survives a JSON round trip for any counter values', async () => {
     const anyExtremeNumber = fc.oneof(
       fc.constantFrom(0, -1, 1e308, 5e-324, Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 2 ** 53),
       fc.nat(),
       fc.double(),
     );
     const anyExtremeCounts = fc.record({ requests: anyExtremeNumber, failures: anyExtremeNumber });
-    fc.assert(
+    await fc.assert(
       fc.property(anyTicksWithCounts(anyExtremeCounts), anySettings, (ticks, settings) => {
         const evidence = accumulateEvidence(ticks, settings);
         const { starts, ceiling, floorLogRatios, upperBoundLogRatios, subject, reference } = evidence;
@@ -391,8 +391,8 @@ describe('upper bounds on the canary’s error rate', () => {
 });
 
 describe('computeFailureRatioUpperLimit', () => {
-  test('returns the error rate at which the likelihood ratio of the observed counts falls to 0.003', () => {
-    fc.assert(
+  test('returns the error rate at which the likelihood ratio of the observed counts falls to 0.003', async () => {
+    await fc.assert(
       fc.property(
         anyCountsUpTo(1_000_000, 5_000).filter(({ requests }) => requests > 0),
         fc.constantFrom(1, 2.5, 10),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import { listPodProbes } from '../../../../src/base/kube/pod-probes.ts';
@@ -38,9 +38,9 @@ describe('subtraction of probe requests without a path label', () => {
     expect(countUserRequests(buildReadings([[2], [1], [2], [2], [1], [1], [2]])).flat()).toEqual(Array(14).fill(0));
   });
 
-  test('never leaves more slow requests than requests in a histogram', () => {
+  test('never leaves more slow requests than requests in a histogram', async () => {
     const scrapeCounts = fc.array(fc.tuple(fc.nat(6), fc.nat(6)), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(scrapeCounts, (scrapes) => {
         const readings = scrapes.map(([fast, slow], index) => ({
           ...{ pod: 'c', from: index * 15_000, to: (index + 1) * 15_000, requests: fast + slow, failures: [slow] },

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { MetricVerdict } from '../../../../src/base/model/metric.ts';
 import type { AnalysisContext } from '../../../../src/core/analysis/comparison/scored-metric.ts';
@@ -417,8 +417,8 @@ describe('robustness of verdicts', () => {
     floor: fc.option(fc.constantFrom(0.0001, 0.01)),
   });
 
-  test('never rolls back for fewer than three failures, and every verdict survives a JSON round trip', () => {
-    fc.assert(
+  test('never rolls back for fewer than three failures, and every verdict survives a JSON round trip', async () => {
+    await fc.assert(
       fc.property(ticks, limits, fc.boolean(), (polls, limit, hasReachedMaxHold) => {
         const sortedPolls = polls.toSorted((a, b) => a.step - b.step);
         const verdict = analyseSingleMetric(

@@ -1,5 +1,5 @@
 // The e2e suite `whole` also runs generated commands with the real Helm, and checks the API server's audit log.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createSecretMasker } from '../../../../src/config/secrets/masker.ts';
 import { createHelmClient } from '../../../../src/releases/whole-release/helm/client.ts';
@@ -45,7 +45,7 @@ const anyHelmCommand = fc
 
 test('no Helm arguments can consume or override the --dry-run flag used for rendering', async () => {
   let renderCount = 0;
-  const property = fc.asyncProperty(anyHelmCommand, async (text) => {
+  const property = fc.property(anyHelmCommand, async (text) => {
     const command = parseHelmCommand(text, { EMPTY: '' });
     if (!command.ok) return;
     const calls: (readonly string[])[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   findEarlierLiveRevision,
@@ -43,9 +43,9 @@ const simulateHelmHistory = (operations: readonly (readonly [string, number])[])
   return history;
 };
 
-test('a Helm rollback targets the revision that was live before the last live one', () => {
+test('a Helm rollback targets the revision that was live before the last live one', async () => {
   const anyOperations = fc.array(fc.tuple(fc.constantFrom(...OPERATIONS), fc.nat(9)), { maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyOperations, (sequence) => {
       const history = simulateHelmHistory(sequence);
       const current = history.findLast(({ wasLive }) => wasLive);

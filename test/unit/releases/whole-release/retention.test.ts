@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { selectObjectsToKeep, withDataPreserved } from '../../../../src/releases/whole-release/objects/retention.ts';
@@ -41,8 +41,8 @@ const STATELESS_OBJECTS = [
   buildObject('batch/v1', 'Job', 'seed', { status: { conditions: [{ type: 'Complete', status: 'True' }] } }),
 ];
 
-test('a rollback retains exactly the objects that may hold data, and those their pods need', () => {
-  fc.assert(
+test('a rollback retains exactly the objects that may hold data, and those their pods need', async () => {
+  await fc.assert(
     fc.property(fc.shuffledSubarray([...STATEFUL_OBJECTS, ...NEEDED_BY_DATABASE, ...STATELESS_OBJECTS]), (objects) => {
       const expectedRetained = objects.includes(DATABASE)
         ? [...STATEFUL_OBJECTS, ...NEEDED_BY_DATABASE]

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { undoObjectChange } from '../../../../src/releases/whole-release/objects/undo.ts';
@@ -28,8 +28,8 @@ const readSettings = (worker: KubeObject) => {
 const KEYS = ['a', 'b', 'c', 'd'];
 const anySettings = fc.dictionary(fc.constantFrom(...KEYS), fc.constantFrom('1', '2', '3'), { noNullPrototype: true });
 
-test('undoing a change restores the object exactly, if nothing was edited since', () => {
-  fc.assert(
+test('undoing a change restores the object exactly, if nothing was edited since', async () => {
+  await fc.assert(
     fc.property(anySettings, anySettings, (before, after) => {
       expect(undoObjectChange(buildWorker(before), buildWorker(after), buildWorker(after))).toEqual(
         buildWorker(before),
@@ -38,8 +38,8 @@ test('undoing a change restores the object exactly, if nothing was edited since'
   );
 });
 
-test('undoing a change keeps or names every later edit, and restores all other fields', () => {
-  fc.assert(
+test('undoing a change keeps or names every later edit, and restores all other fields', async () => {
+  await fc.assert(
     fc.property(anySettings, anySettings, anySettings, (before, after, live) => {
       const overwritten: string[] = [];
       const undone = undoObjectChange(buildWorker(before), buildWorker(after), buildWorker(live), (edit) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { MAX_EXPOSITION_SERIES, parsePrometheusExposition } from '../../../../../src/adapters/providers/exposition.ts';
 import { anyUnicodeString } from '../../../../any-characters.ts';
@@ -124,12 +124,12 @@ something_weird{problem="division by zero"} +Inf -3982045
     ]);
   });
 
-  test('round-trips any escaped label value', () => {
+  test('round-trips any escaped label value', async () => {
     const escapeLabelValue = (text: string): string =>
       text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
     const value = anyUnicodeString(40);
 
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, fc.double({ noNaN: true }), (first, second, number) => {
         const valueText = String(number).replace('Infinity', 'Inf');
 
@@ -141,10 +141,10 @@ something_weird{problem="division by zero"} +Inf -3982045
     );
   });
 
-  test('never throws on random exposition text', () => {
+  test('never throws on random exposition text', async () => {
     const line = fc.string({ unit: fc.constantFrom(...'ab{}",=\\# 1.eE+-\n\tN'), maxLength: 60 });
 
-    fc.assert(
+    await fc.assert(
       fc.property(line, (text) => {
         expect(['string', 'object']).toContain(typeof parseToTuples(text));
       }),

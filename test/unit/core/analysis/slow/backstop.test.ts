@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { deserialiseRollout, serialiseRollout } from '../../../../../src/adapters/state/saved-rollout.ts';
 import type { CountedSpec } from '../../../../../src/base/model/metric-spec.ts';
@@ -72,12 +72,12 @@ const countRequestsUntilRollback = (
 };
 
 describe('the obvious-failure rule under any calibration', () => {
-  test("rolls back an error rate that is d ≥ 15 points above stable's after 5/d² compared requests", () => {
+  test("rolls back an error rate that is d ≥ 15 points above stable's after 5/d² compared requests", async () => {
     const percent = (min: number, max: number) => fc.integer({ min, max }).map((value) => value / 100);
     const anyRates = percent(0, 85).chain((stable) =>
       fc.tuple(fc.constant(stable), percent(15, Math.round(100 - 100 * stable))),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyCalibration,
         anyRates,
@@ -93,10 +93,10 @@ describe('the obvious-failure rule under any calibration', () => {
     );
   });
 
-  test('forecasts the cost of a total failure to within one request of the real analysis', () => {
+  test('forecasts the cost of a total failure to within one request of the real analysis', async () => {
     const steps = [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 }));
     const schedule = { steps, analysis: DEFAULT_PLANNED_ANALYSIS, pollIntervalMs: 100, scrapeMs: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyCalibration,
         fc.constantFrom(0, 0.004, 0.2, 0.5),
@@ -117,13 +117,13 @@ describe('the obvious-failure rule under any calibration', () => {
     );
   });
 
-  test('never rolls back equal error rates, however outages and weights coincide', () => {
+  test('never rolls back equal error rates, however outages and weights coincide', async () => {
     const anyPoll = fc.record({
       canary: fc.integer({ min: 1, max: 5_000 }),
       stable: fc.integer({ min: 1, max: 5_000 }),
       rate: fc.constantFrom(0, 0.004, 0.5, 1),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyPoll, { minLength: 1, maxLength: 20 }), (polls) => {
         let rollout = buildCalibratedRollout(INSENSITIVE_CALIBRATION);
         let totals = { canary: [0, 0], stable: [0, 0] } as Record<'canary' | 'stable', [number, number]>;

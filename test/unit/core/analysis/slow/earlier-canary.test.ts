@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../../src/base/model/sample.ts';
@@ -126,8 +126,8 @@ const runAllPolls = (release: Release, ...stable: readonly Points[]): Rollout =>
 const sumCounts = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
 
 describe("a router's series after an earlier release", () => {
-  test("counts exactly this canary's requests, whether the router kept, deleted or reset its series", () => {
-    fc.assert(
+  test("counts exactly this canary's requests, whether the router kept, deleted or reset its series", async () => {
+    await fc.assert(
       fc.property(anyRelease, (release) => {
         const rollout = runAllPolls(release, buildStablePoints(release));
         const failures = sumCounts(release.failed);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { PodInterval } from '../../../../../src/core/analysis/service/history.ts';
 import { estimateDispersionAndTolerance } from '../../../../../src/core/analysis/service/overdispersion-estimate.ts';
@@ -61,7 +61,7 @@ const computeMedianBurstSize = (service: Omit<SimulatedService, 'seed'>, inciden
   )[10] ?? 0;
 
 describe('the burst size estimated from a history with incidents', () => {
-  test('phi stays below the warning threshold after up to three incidents within 5 of the 15 minutes', () => {
+  test('phi stays below the warning threshold after up to three incidents within 5 of the 15 minutes', async () => {
     const anyService = fc.record({
       seed: fc.nat(),
       pods: fc.constantFrom(1, 3, 10),
@@ -76,7 +76,7 @@ describe('the burst size estimated from a history with incidents', () => {
       });
       return fc.array(anyIncident, { minLength: count, maxLength: count });
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anyService, anyIncidents, (service, incidents) => {
         expect(estimateBurstSize(service, incidents)).toBeLessThan(10);
       }),

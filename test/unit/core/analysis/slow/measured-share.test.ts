@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../../src/base/model/sample.ts';
@@ -95,8 +95,8 @@ const listObservedShares = (world: World): readonly (number | null)[] => {
   return shares;
 };
 
-test('the observed share is exact or absent, whenever pods become ready and are first scraped', () => {
-  fc.assert(
+test('the observed share is exact or absent, whenever pods become ready and are first scraped', async () => {
+  await fc.assert(
     fc.property(worldArbitrary, (world) => {
       expect(listObservedShares(world).filter((share) => share !== null && share !== 100 * world.weight)).toEqual([]);
     }),

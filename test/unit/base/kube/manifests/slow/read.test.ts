@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { estimateMaxAliasExpansion } from '../../../../../../src/base/kube/manifests/alias-bound.ts';
@@ -59,9 +59,9 @@ describe('properties of the manifest parser', () => {
     ),
   }));
 
-  test('a value survives JSON and quoted YAML, in block and flow style', () => {
+  test('a value survives JSON and quoted YAML, in block and flow style', async () => {
     const anyStyle = fc.constantFrom('block', 'flow');
-    fc.assert(
+    await fc.assert(
       fc.property(value, anyStyle, (spec, collectionStyle) => {
         const yaml = stringify(
           { spec },
@@ -91,8 +91,8 @@ describe('properties of the manifest parser', () => {
   ];
   const anyNoise = fc.array(fc.constantFrom(...pieces), { maxLength: 25, size: 'max' }).map((parts) => parts.join(''));
 
-  test("a parse error has a line inside the text, and never quotes the manifest's content", () => {
-    fc.assert(
+  test("a parse error has a line inside the text, and never quotes the manifest's content", async () => {
+    await fc.assert(
       fc.property(anyNoise, (input) => {
         const { message = '', line = 1 } = findParseError(input) ?? {};
 
@@ -103,12 +103,12 @@ describe('properties of the manifest parser', () => {
     );
   });
 
-  test('estimateMaxAliasExpansion never underestimates how far aliases expand', () => {
+  test('estimateMaxAliasExpansion never underestimates how far aliases expand', async () => {
     const anyAnchorEntry = fc.tuple(
       fc.constantFrom('a', 'b', 'c'),
       fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 4 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyAnchorEntry, { maxLength: 6 }), (entries) => {
         const lines = entries.map(
           ([name, uses]) => `- &${name} [${uses.filter((use) => use !== name).map((use) => `*${use}`)}]`,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseDeployment } from '../../../../../../src/base/kube/deployment.ts';
 import type { KubeObject } from '../../../../../../src/base/kube/objects.ts';
@@ -133,8 +133,8 @@ describe.each(['requests', 'pods'] as const)(
       };
     };
 
-    test('keeps the pods of stable and the canary apart, except in a Service shared for a replica split', () => {
-      fc.assert(
+    test('keeps the pods of stable and the canary apart, except in a Service shared for a replica split', async () => {
+      await fc.assert(
         fc.property(namespaceArbitrary, (generated) => {
           const { canary, stableLabels, cache, target } = createCanaryObjects(generated);
           const canaryLabels = getPodTemplateLabels(canary);
@@ -155,8 +155,8 @@ describe.each(['requests', 'pods'] as const)(
       );
     });
 
-    test("the canary Service selects the canary's pods, and not stable's", () => {
-      fc.assert(
+    test("the canary Service selects the canary's pods, and not stable's", async () => {
+      await fc.assert(
         fc.property(namespaceArbitrary, (generated) => {
           const { canary, canaryService, stableLabels } = createCanaryObjects(generated);
           if (canaryService === null) return;
@@ -169,8 +169,8 @@ describe.each(['requests', 'pods'] as const)(
       );
     });
 
-    test("gives the canary valid label values, and none of stable's ownership metadata", () => {
-      fc.assert(
+    test("gives the canary valid label values, and none of stable's ownership metadata", async () => {
+      await fc.assert(
         fc.property(namespaceArbitrary, (generated) => {
           const { canary, canaryService } = createCanaryObjects(generated);
           const [first] = generated.services;
@@ -202,8 +202,8 @@ describe.each(['requests', 'pods'] as const)(
       );
     });
 
-    test('resolves the same target for the same objects every time', () => {
-      fc.assert(
+    test('resolves the same target for the same objects every time', async () => {
+      await fc.assert(
         fc.property(namespaceArbitrary, ({ objects }) => {
           expect(resolveWorkloadFromObjects(objects, { splitUnit, service: 's0' })).toEqual(
             resolveWorkloadFromObjects(objects, { splitUnit, service: 's0' }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseDeployment } from '../../../../../../src/base/kube/deployment.ts';
 import type { KubeObject } from '../../../../../../src/base/kube/objects.ts';
@@ -84,8 +84,8 @@ const createCanaryObjects = ({ stable, next, services, others }: GeneratedNamesp
 const buildPropertyTestOptions = (seed: number) => ({ seed, numRuns: 100 });
 
 describe('the canary of a manifest that changes pod labels', () => {
-  test("nothing that selects stable's pods, before or after the promotion, selects the canary's", () => {
-    fc.assert(
+  test("nothing that selects stable's pods, before or after the promotion, selects the canary's", async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { canary } = createCanaryObjects(generated);
         const { stable, next, services, others } = generated;
@@ -110,8 +110,8 @@ describe('the canary of a manifest that changes pod labels', () => {
     );
   });
 
-  test("the canary's Service and selector match none of stable's pods, before or after the promotion", () => {
-    fc.assert(
+  test("the canary's Service and selector match none of stable's pods, before or after the promotion", async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { canary, canaryService } = createCanaryObjects(generated);
         const otherPodLabels = [
@@ -130,8 +130,8 @@ describe('the canary of a manifest that changes pod labels', () => {
     );
   });
 
-  test("the canary runs the manifest's template without its tracking labels", () => {
-    fc.assert(
+  test("the canary runs the manifest's template without its tracking labels", async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { canary } = createCanaryObjects(generated);
         const spec = canary['spec'] as { template: { spec: unknown } };

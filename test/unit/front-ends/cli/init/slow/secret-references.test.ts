@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import {
@@ -79,9 +79,9 @@ describe('credentials in the flags of `init`', () => {
       { numRuns: 500 },
     ));
 
-  test('replaces the user and password of a URL with a secret reference that restores them', () => {
+  test('replaces the user and password of a URL with a secret reference that restores them', async () => {
     const inputs = fc.constantFrom('prometheus', 'store-url', 'load-url', 'grafana-url', 'slack-url');
-    fc.assert(
+    await fc.assert(
       fc.property(
         inputs,
         fc.constantFrom('', 'reader:'),
@@ -112,13 +112,13 @@ describe('credentials in the flags of `init`', () => {
     (secret) => ['--set-json', `db.rootPassword=${secret}`],
   ];
 
-  test('replaces a credential in a Helm command with a secret reference, however it is quoted', () => {
+  test('replaces a credential in a Helm command with a secret reference, however it is quoted', async () => {
     const arbitraries = [
       fc.constantFrom(...HELM_CREDENTIAL_ARGUMENTS),
       fc.constantFrom(...SHELL_QUOTING_STYLES),
       createSecretArbitrary('ab01 \'"$`&|;#=*{'),
     ] as const;
-    fc.assert(
+    await fc.assert(
       fc.property(...arbitraries, (buildArguments, quote, secret) => {
         const line = `upgrade web ./chart --set image.tag=$SHA ${buildArguments(secret).map(quote).join(' ')} --wait`;
         const { text, step } = generateInitFiles({ helm: line });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../../../../../src/base/kube/copied-kinds.ts';
 import { parseDeployment } from '../../../../../../../src/base/kube/deployment.ts';
@@ -186,8 +186,8 @@ const isPeerPolicy = ({ metadata }: KubeObject): boolean => metadata.name.endsWi
 const buildPropertyTestOptions = (seed: number) => ({ seed, numRuns: 300 });
 
 describe('resources copied for the canary', () => {
-  test("copies carry the fencing tokens, and none of the original's ownership metadata", () => {
-    fc.assert(
+  test("copies carry the fencing tokens, and none of the original's ownership metadata", async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { copies, requests } = planCopiedResources(generated);
 
@@ -207,8 +207,8 @@ describe('resources copied for the canary', () => {
     );
   });
 
-  test('gives each copy a unique name that no existing object has', () => {
-    fc.assert(
+  test('gives each copy a unique name that no existing object has', async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { requests } = planCopiedResources(generated);
         const names = requests.map(({ ref }) => `${ref.kind}/${ref.name}`);
@@ -220,8 +220,8 @@ describe('resources copied for the canary', () => {
     );
   });
 
-  test("copies select the canary's pods, and no pod of stable or another Deployment", () => {
-    fc.assert(
+  test("copies select the canary's pods, and no pod of stable or another Deployment", async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { copies, canary } = planCopiedResources(generated);
         const otherPodLabels = [generated.stable, ...generated.others].map(getPodTemplateLabels);
@@ -238,8 +238,8 @@ describe('resources copied for the canary', () => {
     );
   });
 
-  test('a peer NetworkPolicy isolates no pod that was not already isolated', () => {
-    fc.assert(
+  test('a peer NetworkPolicy isolates no pod that was not already isolated', async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         for (const { metadata, spec } of planCopiedResources(generated).copies.filter(isPeerPolicy)) {
           const original = generated.policies.find(
@@ -255,8 +255,8 @@ describe('resources copied for the canary', () => {
     );
   });
 
-  test("copies every NetworkPolicy that selects stable's pods but not the canary's", () => {
-    fc.assert(
+  test("copies every NetworkPolicy that selects stable's pods but not the canary's", async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { copies, canary } = planCopiedResources(generated);
         const isPolicyForPods = (resource: KubeObject, pods: LabelMap): boolean =>
@@ -276,8 +276,8 @@ describe('resources copied for the canary', () => {
     );
   });
 
-  test("copies no PodDisruptionBudget or PodMonitor if one already selects the canary's pods", () => {
-    fc.assert(
+  test("copies no PodDisruptionBudget or PodMonitor if one already selects the canary's pods", async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { copies, canary } = planCopiedResources(generated);
         const countSelecting = (kind: string, objects: readonly KubeObject[], pods: LabelMap): number =>
@@ -296,8 +296,8 @@ describe('resources copied for the canary', () => {
 });
 
 describe("the canary's pod labels", () => {
-  test("no other Deployment selects the canary's pods, and the canary does not select theirs", () => {
-    fc.assert(
+  test("no other Deployment selects the canary's pods, and the canary does not select theirs", async () => {
+    await fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { canary } = planCopiedResources(generated);
 
