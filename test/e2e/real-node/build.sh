@@ -9,7 +9,7 @@ set -euo pipefail
 . "$(dirname "$0")/env.sh"
 
 # These versions come from conda-forge. Debian's Prometheus has no Kubernetes service discovery.
-PROMETHEUS=2.34.0 COREDNS=1.8.4 HELM3=3.19.0 HELM4=4.2.0
+PROMETHEUS=2.34.0 COREDNS=1.8.4 HELM3=3.19.0 HELM4=4.2.0 PYTHON=3.15.1
 # This is podinfo 6.9.2. Its tags lack the "v" that Go requires.
 PODINFO=v1.8.1-0.20250910200901-e86405a8674e
 # These Debian packages are not pinned, because mirrors keep only the current version. They are unpacked, not installed,
@@ -23,10 +23,14 @@ unpack() { # unpack FOLDER PACKAGE...
   for package in *.deb; do dpkg-deb -x "$package" "$1" && rm "$package"; done
 }
 
-conda_program() { # conda_program NAME VERSION FILE
+install_conda() { # install_conda FOLDER PACKAGE...
   local conda
-  conda=$(command -v micromamba || command -v conda) || { echo "$1 comes from conda-forge: install micromamba or conda" >&2; exit 1; }
-  "$conda" create --quiet --yes --prefix "$PWD/conda" --override-channels --channel conda-forge "$1=$2"
+  conda=$(command -v micromamba || command -v conda) || { echo "$2 comes from conda-forge: install micromamba or conda" >&2; exit 1; }
+  "$conda" create --quiet --yes --prefix "$1" --override-channels --channel conda-forge "${@:2}"
+}
+
+conda_program() { # conda_program NAME VERSION FILE
+  install_conda "$PWD/conda" "$1=$2"
   install -D "conda/bin/$(basename "$3")" "$3"
   rm -rf conda
 }
@@ -125,18 +129,12 @@ step_otel() {
   layer otel
 }
 
-python_app() { # python_app NAME. Uses the distribution's Python.
-  require /usr/bin/python3 python3
+python_app() { # python_app NAME
+  install_conda "$PWD/usr/local" "python=$PYTHON" pip
   cp -r "$HERE/apps/$1" app
-  local version
-  version=$(/usr/bin/python3 -c 'import sys; print("%d.%d" % sys.version_info[:2])')
-  cp -rL --parents "/usr/bin/python$version" "/usr/lib/python$version" .
-  rm -rf usr/lib/python*/{config-*,test}
-  ln -s "python$version" usr/bin/python3
-  python3 -m venv venv
-  venv/bin/pip install --quiet --disable-pip-version-check --python-version "$version" --only-binary=:all: --target app \
-    --requirement app/requirements.txt
-  rm -r venv
+  usr/local/bin/python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --only-binary=:all: \
+    --target app --requirement app/requirements.txt
+  rm -rf usr/local/{conda-meta,include,share}
   layer "$1"
 }
 
@@ -169,8 +167,7 @@ step_grpc() {
 }
 
 step_spring() {
-  require jlink default-jdk-headless
-  require mvn maven
+  command -v jlink >/dev/null && command -v mvn >/dev/null || { echo 'The Spring app needs JDK 25 and Maven 3.10' >&2; exit 1; }
   cp -r "$HERE/apps/spring" source
   mvn --quiet --batch-mode --file source/pom.xml -Dmaven.test.skip package
   install -D -m 644 source/target/app.jar app/app.jar
@@ -202,7 +199,7 @@ stamp_of() {
       helm) echo "$HELM3 $HELM4" ;;
       prometheus) echo "$PROMETHEUS" ;;
       podinfo) echo "$PODINFO" ;;
-      fastapi | django | redis-worker) declare -f python_app ;;
+      fastapi | django | redis-worker) declare -f python_app && echo "$PYTHON" ;;
       nodejs) node --version ;;
       kubectl) cat "$BIN/.stamps/kubernetes" ;;
       traefik) cat "$BIN/.stamps/traefik" ;;
@@ -213,7 +210,7 @@ stamp_of() {
 
 (($#)) || set -- runtime helm buildah base kubectl traefik prometheus nodejs client express otel fastapi django spring podinfo \
   grpc redis redis-worker caddy
-"$HERE/../stack/build.sh" kubernetes gatewayapi traefik traefikcrds
+"$HERE/../stack/build.sh" runnernode kubernetes gatewayapi traefik traefikcrds
 [[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd
 mkdir -p "$CACHE"/{bin,layers,stamps}
 for step in "$@"; do

@@ -7,7 +7,7 @@ from fastapi import FastAPI, Response
 from prometheus_fastapi_instrumentator import Instrumentator
 
 FAULT: str = os.environ.get("FAULT", "")
-request_numbers: "itertools.count[int]" = itertools.count()
+request_numbers: itertools.count[int] = itertools.count()
 app: FastAPI = FastAPI()
 Instrumentator().instrument(app).expose(app)
 
