@@ -215,6 +215,49 @@ describe('kubeconfig credentials', () => {
     });
   });
 
+  describe.each(['gcp', 'azure'])('the auth-provider %s', (name) => {
+    /** Sends two requests at once and then a third. The token command prints another token on each call. */
+    const listSentTokens = async (storedFields: object): Promise<unknown> => {
+      const server = await startMockApiServer();
+      const script = join(createTempFolder(), 'token command.cjs');
+      writeFileSync(
+        script,
+        `const fs = require('node:fs');
+        fs.appendFileSync(__filename + '.calls', 'x');
+        const access_token = 'renewed-' + fs.statSync(__filename + '.calls').size;
+        console.log(JSON.stringify({ credential: { access_token, token_expiry: '2999-01-01T00:00:00Z' } }));`,
+      );
+      const config = {
+        'cmd-path': process.execPath,
+        'cmd-args': `"${script}"`,
+        'token-key': '{.credential.access_token}',
+        'expiry-key': '{.credential.token_expiry}',
+        ...storedFields,
+      };
+      const kubeconfig = buildTestKubeconfig(server.origin, { 'auth-provider': { name, config } });
+      const cluster = createTestClusterClient({ kubeconfig });
+      const read = () => cluster.read(SERVED_DEPLOYMENT_REF, signal);
+      await Promise.all([read(), read()]);
+      await read();
+      return server.tokens();
+    };
+
+    test.each<[string, object, string]>([
+      ['a token without an expiry', { 'access-token': 'stored' }, 'stored'],
+      ['a valid token', { 'access-token': 'stored', expiry: '2999-01-01T00:00:00Z' }, 'stored'],
+      ['a valid token with `expires-on`', { 'access-token': 'stored', 'expires-on': '32472144000' }, 'stored'],
+      ['an expired token', { 'access-token': 'stored', expiry: '2020-01-01T00:00:00Z' }, 'renewed-1'],
+      ['an expired token with `expires-on`', { 'access-token': 'stored', 'expires-on': '1577836800' }, 'renewed-1'],
+      ['no token', {}, 'renewed-1'],
+    ])('logs in if the kubeconfig has %s', async (_, storedFields, token) => {
+      expect(await listSentTokens(storedFields)).toEqual(Array(3).fill(`Bearer ${token}`));
+    });
+
+    test("sends no request if the command's output has no token", async () => {
+      expect(await listSentTokens({ 'token-key': '{.missing}' })).toEqual([]);
+    });
+  });
+
   test.each(['gcp', 'azure'])(
     'suggests the replacement plugin if the auth-provider %s returns no token',
     async (name) => {

@@ -9,7 +9,7 @@ import { decodeTextFile } from '../../base/kubeconfig/text.ts';
 import type { RenewableCredential } from '../../base/kubeconfig/user.ts';
 
 /** A credential plugin that runs for this long is assumed to be hung or waiting for user input. */
-const PLUGIN_TIMEOUT_MS = 30_000;
+export const PLUGIN_TIMEOUT_MS = 30_000;
 /** A credential is renewed this long before it expires, so that it cannot expire while a request is in flight. */
 const RENEW_EARLY_MS = 60_000;
 const TOKEN_FILE_READ_INTERVAL_MS = 30_000;

@@ -157,9 +157,6 @@ const readResponseText = async (response: IncomingMessage, maxBytes: number): Pr
   return Buffer.concat(chunks).toString('utf8');
 };
 
-const LEGACY_AUTH_PROVIDER =
-  'the kubeconfig uses an `auth-provider`, which returned no token and which kubectl no longer supports; regenerate the kubeconfig with `gke-gcloud-auth-plugin` (GKE) or `kubelogin` (AKS)';
-
 const asTransportError = (error: unknown, signal: AbortSignal): TransportError => {
   if (error instanceof TransportError) return error;
   if (error instanceof CredentialError)
@@ -169,10 +166,6 @@ const asTransportError = (error: unknown, signal: AbortSignal): TransportError =
     return new TransportError(isDeadline ? 'the request timed out' : 'the request was cancelled', isDeadline);
   }
   if (!(error instanceof Error)) return new TransportError('the connection failed', true);
-  // The original error is not shown because it contains the auth provider's whole command (client-node 2.0.1,
-  // gcp_auth.js and azure_auth.js).
-  if (/^(?:Failed to refresh token|Token is expired)/.test(error.message))
-    return new TransportError(LEGACY_AUTH_PROVIDER, false);
   const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
   if (/CERT|SIGNATURE/.test(code))
     return new TransportError(`the server's certificate is not trusted (${code})`, false);

@@ -6,7 +6,7 @@ import type { KubeObject } from './objects.ts';
 /**
  * Converts a model type of @kubernetes/client-node to the read-only JSON shape that the API server sends. The models
  * describe the output of the client's deserialiser, which is not used here: it turns timestamps into `Date` and renames
- * `from` to `_from` (@kubernetes/client-node 2.0.1, src/gen/models/ObjectSerializer.ts).
+ * `from` to `_from` (@kubernetes/client-node 2.0.3, src/gen/models/ObjectSerializer.ts).
  */
 export type WireFormat<Model> = Model extends Date
   ? string

@@ -159,7 +159,7 @@ const buildClusterEntryForKubeClient = (
 export const OWN_AUTH_PROVIDER = 'canary-rollout';
 
 /**
- * An OIDC ID token is used as a static token, because @kubernetes/client-node 2.0.1 cannot renew it (oidc_auth.js
+ * An OIDC ID token is used as a static token, because @kubernetes/client-node 2.0.3 cannot renew it (oidc_auth.js
  * passes `discovery` a string instead of a URL). Its expiry is then known, so a release that would outlast it is not
  * started.
  */

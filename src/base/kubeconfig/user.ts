@@ -99,7 +99,7 @@ const readCaFileAsBase64 = (cluster: KubeconfigFields): string => {
 };
 
 /**
- * Builds the `Impersonate-*` headers for a kubeconfig user. @kubernetes/client-node 2.0.1 sends only the user name, so
+ * Builds the `Impersonate-*` headers for a kubeconfig user. @kubernetes/client-node 2.0.3 sends only the user name, so
  * RBAC permissions granted to a group would be missing. Without a user name, no header is sent (client-go v0.36.3,
  * transport/round_trippers.go, `impersonatingRoundTripper`).
  */

@@ -44,4 +44,6 @@ export const installInMemoryFetch = (connect: Connect): void => {
     dispatch: (options, handler) => getAgent(ownerStorage.getStore()).dispatch(options, handler),
   };
   setGlobalDispatcher(perRunDispatcher as Dispatcher);
+  // Tests call Node's own `fetch`, which is a later undici and ignores this dispatcher.
+  globalThis.fetch = fetch as typeof globalThis.fetch;
 };
