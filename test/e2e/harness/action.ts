@@ -13,7 +13,7 @@ const ROOT = join(import.meta.dirname, '../../..');
 export const BUNDLE = process.env['CANARY_E2E_BUNDLE'] ?? join(ROOT, 'dist/index.js');
 const POST_BUNDLE = join(BUNDLE, '../post.js');
 /** GitHub's runner starts the action with an older Node.js than the project uses. */
-const RUNNER_NODE = join(BIN, 'runnernode/bin/node');
+export const RUNNER_NODE = join(BIN, 'runnernode/bin/node');
 
 export type ActionInputs = Readonly<Record<string, string>>;
 

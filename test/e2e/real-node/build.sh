@@ -167,7 +167,9 @@ step_grpc() {
 }
 
 step_spring() {
-  command -v jlink >/dev/null && command -v mvn >/dev/null || { echo 'The Spring app needs JDK 25 and Maven 3.10' >&2; exit 1; }
+  local jdk
+  jdk=$(jlink --version 2>/dev/null || echo 0)
+  ((${jdk%%[!0-9]*} >= 25)) && command -v mvn >/dev/null || { echo 'The Spring app needs JDK 25 and Maven' >&2; exit 1; }
   cp -r "$HERE/apps/spring" source
   mvn --quiet --batch-mode --file source/pom.xml -Dmaven.test.skip package
   install -D -m 644 source/target/app.jar app/app.jar

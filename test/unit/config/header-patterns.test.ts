@@ -78,9 +78,6 @@ describe('header patterns in `preview` and `match`', () => {
       fc.string({ unit: fc.constantFrom(...tokens), minLength: 1, maxLength: 5 }),
     );
     const values = fc.array(fc.string({ unit: fc.constantFrom(...'abA1,;"-.&\\'), maxLength: 3 }), { minLength: 30 });
-    // Node 24 misreads an inline flag: `^(?i:x|[a])$` does not match `A` there, although it does in RE2 and PCRE.
-    const toJavaScriptRegex = (source: string) =>
-      source.startsWith('^(?i:') ? new RegExp(source.replace('(?i:', '(?:'), 'i') : new RegExp(source);
     await fc.assert(
       fc.property(sources, values, (parts, otherValues) => {
         const text = parts.join('');
@@ -97,7 +94,7 @@ describe('header patterns in `preview` and `match`', () => {
         expect(reference.matches(headerRouting.value.value)).toBe(true);
         expect(annotation).not.toMatch(/[,;"]/);
         for (const written of [regex, annotation])
-          expect(samples.filter((value) => toJavaScriptRegex(written).test(value))).toEqual(
+          expect(samples.filter((value) => new RegExp(written).test(value))).toEqual(
             samples.filter((value) => reference.matches(value)),
           );
       }),

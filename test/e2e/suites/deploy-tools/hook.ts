@@ -3,6 +3,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { RUNNER_NODE } from '../../harness/action.ts';
 import { getArrayAtPath, getStringAtPath, type KubeObject } from '../../harness/json.ts';
 import { apiPaths } from '../../harness/kube.ts';
 import { issueAccountKubeconfig } from '../../harness/shop.ts';
@@ -28,7 +29,8 @@ const runHookPods = async (team: Team): Promise<ProgramResult[]> => {
   const results: ProgramResult[] = [];
   const runPod = async (pod: KubeObject): Promise<void> => {
     const args = getArrayAtPath(pod, 'spec', 'containers', 0, 'args').map(String);
-    const result = await runProgram([process.execPath, CLI, ...args], folder, env);
+    // The CLI must keep working on the older Node.js of pipelines that were written for version 1.1.
+    const result = await runProgram([RUNNER_NODE, CLI, ...args], folder, env);
     fs.appendFileSync(join(folder, `../logs/${namespace}.log`), result.stderr + result.stdout);
     results.push(result);
     const status = { phase: result.exitCode === 0 ? 'Succeeded' : 'Failed' };
