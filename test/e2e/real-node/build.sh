@@ -65,8 +65,16 @@ step_buildah() { require buildah buildah; }
 
 # The steps below fill their working folder as a root file system. `layer` adds the shared libraries and writes the tar.
 layer() {
+  local library
   find . -type f \( -perm -u+x -o -name '*.so*' \) -print0 | { xargs -0r ldd 2>/dev/null || true; } |
-    { grep -oE '[[:space:]]/(usr/)?lib[^ ]*' || true; } | tr -d ' \t' | sort -u | xargs -r cp -L --parents -t .
+    { grep -oE '[[:space:]]/[^ ]*' || true; } | tr -d ' \t' | sort -u | while read -r library; do
+    case $library in
+      "$PWD"/*) ;;
+      /lib* | /usr/lib*) cp -L --parents "$library" . ;;
+      # The host finds this library through ld.so.cache, which an image does not have.
+      *) install -D -t "lib/$(uname -m)-linux-gnu" "$library" ;;
+    esac
+  done
   chmod 755 .
   tar --sort=name --mtime=@0 --owner=0 --group=0 -cf "$CACHE/layers/$1.tar" .
 }
