@@ -82,6 +82,7 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@clack/prompts': ['front-ends/cli'],
   'log-update': ['front-ends/cli'],
   re2js: ['base/promql', 'base/model', 'base/util'],
+  'jsonpath-plus': ['adapters/cluster'],
   'markdown-table': ['migrate', 'report'],
 };
 

@@ -225,7 +225,8 @@ describe('kubeconfig credentials', () => {
         `const fs = require('node:fs');
         fs.appendFileSync(__filename + '.calls', 'x');
         const access_token = 'renewed-' + fs.statSync(__filename + '.calls').size;
-        console.log(JSON.stringify({ credential: { access_token, token_expiry: '2999-01-01T00:00:00Z' } }));`,
+        const credential = { access_token, token_expiry: '2999-01-01T00:00:00Z' };
+        console.log(JSON.stringify({ credential, tokens: [{ value: 'other' }, { value: access_token }] }));`,
       );
       const config = {
         'cmd-path': process.execPath,
@@ -253,9 +254,19 @@ describe('kubeconfig credentials', () => {
       expect(await listSentTokens(storedFields)).toEqual(Array(3).fill(`Bearer ${token}`));
     });
 
-    test("sends no request if the command's output has no token", async () => {
-      expect(await listSentTokens({ 'token-key': '{.missing}' })).toEqual([]);
-    });
+    test.each(['{.tokens[1].value}', "{['credential']['access_token']}", '{..access_token}'])(
+      'reads the token at the JSONPath %s',
+      async (path) => {
+        expect(await listSentTokens({ 'token-key': path })).toEqual(Array(3).fill('Bearer renewed-1'));
+      },
+    );
+
+    test.each(['{.missing}', '{.tokens[?(@.value ==)]}', undefined])(
+      'sends no request if the `token-key` %s finds no token',
+      async (path) => {
+        expect(await listSentTokens({ 'token-key': path })).toEqual([]);
+      },
+    );
   });
 
   test.each(['gcp', 'azure'])(

@@ -3,10 +3,11 @@
 import { exec } from 'node:child_process';
 import type { RequestOptions } from 'node:https';
 import { promisify } from 'node:util';
+import { JSONPath } from 'jsonpath-plus';
 import { asKubeconfigFields, asKubeconfigString, type KubeconfigFields } from '../../base/kubeconfig/document.ts';
 import type { ProcessEnvironment } from '../../base/kubeconfig/files.ts';
 import type { LoadedKubeconfig } from '../../base/kubeconfig/load.ts';
-import { asRecord } from '../../base/util/shape.ts';
+import { asArray } from '../../base/util/shape.ts';
 import { CredentialError, PLUGIN_TIMEOUT_MS } from './credentials.ts';
 
 const PROVIDER_NAMES: readonly unknown[] = ['gcp', 'azure'];
@@ -29,27 +30,30 @@ const readStoredToken = (config: KubeconfigFields): AccessToken => ({
     : Number.parseInt(String(config['expires-on']), 10) * 1_000,
 });
 
-/** Reads the field that a path such as `{.credential.access_token}` names. */
-const readOutputField = (output: unknown, path: unknown): string => {
-  const keys = asKubeconfigString(path).match(/[^{}.]+/g) ?? [];
-  return asKubeconfigString(keys.reduce((parent, key) => asRecord(parent)[key], output));
+/** Reads the first match of a path in kubectl's notation, such as `{.credential.access_token}`. */
+const readOutputField = (output: object, path: unknown): string => {
+  const matches = JSONPath({ path: `$${asKubeconfigString(path).slice(1, -1)}`, json: output });
+  return asKubeconfigString(asArray(matches)[0]);
 };
 
 /** The command's own error is not shown, because it quotes arguments and output that may be secret. */
 const runTokenCommand = async (config: KubeconfigFields, env: ProcessEnvironment): Promise<AccessToken> => {
   const program = asKubeconfigString(config['cmd-path']);
   if (program === '') throw new CredentialError(NO_TOKEN_MESSAGE, false);
-  let output: unknown;
+  let token: AccessToken;
   try {
     // On Windows, gcloud is a batch file, which needs a shell.
     const command = `"${program}" ${asKubeconfigString(config['cmd-args'])}`;
-    output = JSON.parse((await promisify(exec)(command, { env, timeout: PLUGIN_TIMEOUT_MS })).stdout);
+    const output = JSON.parse((await promisify(exec)(command, { env, timeout: PLUGIN_TIMEOUT_MS })).stdout);
+    token = {
+      value: readOutputField(output, config['token-key']),
+      expiresAt: Date.parse(readOutputField(output, config['expiry-key'])),
+    };
   } catch {
     throw new CredentialError(NO_TOKEN_MESSAGE, false);
   }
-  const value = readOutputField(output, config['token-key']);
-  if (value === '') throw new CredentialError(NO_TOKEN_MESSAGE, false);
-  return { value, expiresAt: Date.parse(readOutputField(output, config['expiry-key'])) };
+  if (token.value === '') throw new CredentialError(NO_TOKEN_MESSAGE, false);
+  return token;
 };
 
 /** Uses the kubeconfig's token until it expires, and then runs the provider's command for a new one. */
