@@ -4467,8 +4467,8 @@ const convertAllReleases = (migrationSources, request) => {
     return { migrations, skipped };
 };
 
-// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 166 modules
-var compose = __webpack_require__(67173);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 168 modules
+var compose = __webpack_require__(7944);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/configure.js
 var configure = __webpack_require__(4645);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/early-warnings.js
