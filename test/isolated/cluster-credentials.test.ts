@@ -216,17 +216,19 @@ describe('kubeconfig credentials', () => {
   });
 
   describe.each(['gcp', 'azure'])('the auth-provider %s', (name) => {
-    /** Sends two requests at once and then a third. The token command prints another token on each call. */
+    /** Sends two requests at once and then a third. The token command reads its input, and prints a new token. */
     const listSentTokens = async (storedFields: object): Promise<unknown> => {
       const server = await startMockApiServer();
       const script = join(createTempFolder(), 'token command.cjs');
       writeFileSync(
         script,
         `const fs = require('node:fs');
+        fs.readFileSync(0);
         fs.appendFileSync(__filename + '.calls', 'x');
         const access_token = 'renewed-' + fs.statSync(__filename + '.calls').size;
         const credential = { access_token, token_expiry: '2999-01-01T00:00:00Z' };
-        console.log(JSON.stringify({ credential, tokens: [{ value: 'other' }, { value: access_token }] }));`,
+        const tokens = [{ value: 'other' }, { value: access_token }];
+        console.log(JSON.stringify({ credential, tokens, list: [access_token], past: '2020-01-01T00:00:00Z' }));`,
       );
       const config = {
         'cmd-path': process.execPath,
@@ -254,12 +256,18 @@ describe('kubeconfig credentials', () => {
       expect(await listSentTokens(storedFields)).toEqual(Array(3).fill(`Bearer ${token}`));
     });
 
-    test.each(['{.tokens[1].value}', "{['credential']['access_token']}", '{..access_token}'])(
+    test.each(['{.tokens[1].value}', "{['credential']['access_token']}", '{..access_token}', '{.list}'])(
       'reads the token at the JSONPath %s',
       async (path) => {
         expect(await listSentTokens({ 'token-key': path })).toEqual(Array(3).fill('Bearer renewed-1'));
       },
     );
+
+    test('runs the command again once the time at `expiry-key` has passed', async () => {
+      const tokens = await listSentTokens({ 'expiry-key': '{.past}' });
+
+      expect(tokens).toEqual(['Bearer renewed-1', 'Bearer renewed-1', 'Bearer renewed-2']);
+    });
 
     test.each(['{.missing}', '{.tokens[?(@.value ==)]}', undefined])(
       'sends no request if the `token-key` %s finds no token',

@@ -33,7 +33,7 @@ const readStoredToken = (config: KubeconfigFields): AccessToken => ({
 /** Reads the first match of a path in kubectl's notation, such as `{.credential.access_token}`. */
 const readOutputField = (output: object, path: unknown): string => {
   const matches = JSONPath({ path: `$${asKubeconfigString(path).slice(1, -1)}`, json: output });
-  return asKubeconfigString(asArray(matches)[0]);
+  return asKubeconfigString(asArray(matches).flat()[0]);
 };
 
 /** The command's own error is not shown, because it quotes arguments and output that may be secret. */
@@ -44,7 +44,10 @@ const runTokenCommand = async (config: KubeconfigFields, env: ProcessEnvironment
   try {
     // On Windows, gcloud is a batch file, which needs a shell.
     const command = `"${program}" ${asKubeconfigString(config['cmd-args'])}`;
-    const output = JSON.parse((await promisify(exec)(command, { env, timeout: PLUGIN_TIMEOUT_MS })).stdout);
+    const running = promisify(exec)(command, { env, timeout: PLUGIN_TIMEOUT_MS });
+    // A wrapper script that reads its standard input would otherwise wait until the timeout.
+    running.child.stdin?.end();
+    const output = JSON.parse((await running).stdout);
     token = {
       value: readOutputField(output, config['token-key']),
       expiresAt: Date.parse(readOutputField(output, config['expiry-key'])),
