@@ -133,10 +133,11 @@ const forwardToApiServer = (
   { request, response, body }: BufferedRequest,
 ): Promise<http.IncomingMessage> =>
   new Promise((resolve, reject) => {
-    const { method, url = '/', headers } = request;
+    const { method = 'GET', url = '/', headers } = request;
     const upstream = https.request(new URL(url, API_URL), { method, agent, headers }, resolve);
     upstream.on('error', reject);
-    response.once('close', () => response.writableFinished || upstream.destroy());
+    // A write that was sent can still arrive after its client has given up.
+    if (!WRITE_METHODS.has(method)) response.once('close', () => response.writableFinished || upstream.destroy());
     upstream.end(body);
   });
 

@@ -20,6 +20,8 @@ import type { E2eSuite } from '../harness/suite.ts';
 const CONCURRENT_RUNS = 20;
 /** The timeout is long, because twenty processes that start at once keep the machine busy. */
 const WAKE_TIMEOUT_MS = 240_000;
+/** The API server's status for a JSON Patch whose `test` fails. Any other error would not prove the fencing. */
+const FAILED_PATCH_TEST_STATUS = 422;
 const RUN_URL_PREFIX = 'https://github.example/acme/checkout/actions/runs/';
 
 /** Lists the user's writes that the API server accepted, in order. */
@@ -123,7 +125,7 @@ const expectStaleRunFenced = (context: SuiteContext, user: string, staleRun: Pro
   const measured = rejectedWrites.map(({ verb, resource, status }) => `${verb} ${resource} ${status}`);
   claims.claim(
     `${wake}: the API server rejects the suspended run's delayed route write`,
-    delayedWrite !== undefined,
+    delayedWrite?.status === FAILED_PATCH_TEST_STATUS,
     measured,
   );
   expectRunStatus(context, staleRun.run, 'halted', 'lock-lost', 1);
