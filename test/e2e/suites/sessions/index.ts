@@ -103,8 +103,10 @@ const expectSessionsKeepTheirVersion = (
       measured,
     );
   }
+  // The proxy's own errors reached no version. They count as lost requests, and must not hide a return after them.
+  const servedSessions = sessions.map((session) => session.filter(({ version }) => version !== 'none'));
   const countReturns = (from: number, to: number): { readonly isKept: boolean; readonly text: string } => {
-    const nextResponses = sessions.flatMap((session) =>
+    const nextResponses = servedSessions.flatMap((session) =>
       session.filter(({ sentAt }, index) => {
         const previous = session[index - 1];
         return previous?.version === GOOD_VERSION && previous.sentAt >= from && sentAt < to;
