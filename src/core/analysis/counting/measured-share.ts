@@ -146,8 +146,8 @@ const doesShareDependOnProbes = ({ step: { canary, stable } }: MetricState): boo
   return Math.abs((withProbes ?? 0) - (withoutProbes ?? 0)) > MAX_SHARE_UNCERTAINTY;
 };
 
-/** The share among fewer requests is mostly chance, and must not stand for a step that had far more. */
-const MIN_MEASURED_REQUESTS = 25;
+/** Chance moves the share among fewer requests by many points, so it must not stand for a step that had far more. */
+const MIN_MEASURED_REQUESTS = 250;
 
 /** Returns the canary's share of the requests at the current weight, or null if no period could be measured. */
 export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {

@@ -13,7 +13,6 @@ import { buildThreeStepPlan } from '../../rollout/plan.ts';
 
 const START = 1_000_000;
 const STEP_SECONDS = 40;
-const REQUESTS_PER_SECOND = 600;
 
 /** All times are in seconds since the weight was verified. */
 interface Pod {
@@ -23,6 +22,7 @@ interface Pod {
 
 interface World {
   readonly weight: number;
+  readonly requestsPerSecond: number;
   readonly scrapeInterval: number;
   readonly clusterPollInterval: number;
   readonly pods: Readonly<Record<VersionRole, readonly Pod[]>>;
@@ -41,6 +41,7 @@ const podsArbitrary = fc
 
 const worldArbitrary: fc.Arbitrary<World> = fc.record({
   weight: fc.integer({ min: 1, max: 99 }),
+  requestsPerSecond: fc.constantFrom(20, 600),
   scrapeInterval: fc.constantFrom(1, 5, 15),
   clusterPollInterval: fc.integer({ min: 1, max: 12 }),
   pods: fc.record({ canary: podsArbitrary, stable: podsArbitrary }),
@@ -52,7 +53,7 @@ const countReadyPods = (pods: readonly Pod[], second: number): number =>
 /** Builds a version's counters. The router splits exactly by weight, and evenly among the ready pods. */
 const buildSample = (world: World, version: VersionRole, deployment: string, now: number): Sample => {
   const pods = world.pods[version];
-  const rate = (REQUESTS_PER_SECOND * (version === 'canary' ? world.weight : 100 - world.weight)) / 100;
+  const rate = (world.requestsPerSecond * (version === 'canary' ? world.weight : 100 - world.weight)) / 100;
   const requests = pods.map(({ readyAt, discoveryDelay }, index): Series => {
     const points: [number, number][] = [];
     let total = 0;
@@ -107,6 +108,21 @@ test('the observed share is exact or absent, whenever pods become ready and are 
 test('the observed share is present once every ready pod has been scraped twice', () => {
   const old = { readyAt: -30, discoveryDelay: 0 };
   const pods = { canary: [old, { readyAt: 2, discoveryDelay: 5 }], stable: [old, old, old] };
+  const world = { weight: 20, requestsPerSecond: 600, scrapeInterval: 5, clusterPollInterval: 2, pods };
 
-  expect(listObservedShares({ weight: 20, scrapeInterval: 5, clusterPollInterval: 2, pods }).indexOf(2_000)).toBe(12);
+  expect(listObservedShares(world).indexOf(2_000)).toBe(12);
 });
+
+test.each([
+  { requestsPerSecond: 20, share: null },
+  { requestsPerSecond: 600, share: 2_000 },
+])(
+  'the last seconds of a step at $requestsPerSecond requests/s give the share $share',
+  ({ requestsPerSecond, share }) => {
+    const old = { readyAt: -30, discoveryDelay: 0 };
+    const pods = { canary: [old, { readyAt: 1, discoveryDelay: 34 }], stable: [old, old, old] };
+    const world = { weight: 20, requestsPerSecond, scrapeInterval: 1, clusterPollInterval: 1, pods };
+
+    expect(listObservedShares(world).at(-1)).toBe(share);
+  },
+);
