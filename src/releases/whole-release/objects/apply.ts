@@ -59,9 +59,18 @@ export const withCreatedByAnnotation = (object: KubeObject, rolloutId: string | 
   return withAddedAnnotations(annotate(object), { [LAST_APPLIED_ANNOTATION]: text });
 };
 
+const PROVISIONAL_SUFFIX = '-provisional';
+
+/**
+ * Marks an object in the request that creates it under Helm's field manager. The value differs from the final one,
+ * because the API server gives a field to another manager only when that manager changes it.
+ */
+export const withProvisionalCreatedByAnnotation = (object: KubeObject, rolloutId: string): KubeObject =>
+  withAddedAnnotations(object, { [CREATED_BY_ANNOTATION]: `${rolloutId}${PROVISIONAL_SUFFIX}` });
+
 /** Returns the id of the rollout that created an object, unless a promotion or `kubectl apply` has adopted it since. */
 export const readCreatingRolloutId = (live: KubeObject): string | undefined =>
-  getObjectAnnotation(readLastAppliedConfig(live) ?? live, CREATED_BY_ANNOTATION);
+  getObjectAnnotation(readLastAppliedConfig(live) ?? live, CREATED_BY_ANNOTATION)?.replace(PROVISIONAL_SUFFIX, '');
 
 /** Returns the object as it would be after `kubectl apply`, before the API server fills in defaults. */
 export const simulateKubectlApply = (desired: KubeObject, live: KubeObject): KubeObject => {

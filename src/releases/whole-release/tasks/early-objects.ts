@@ -21,6 +21,7 @@ import {
   withCreatedByAnnotation,
   withLastAppliedAnnotation,
   withoutAnnotationKeys,
+  withProvisionalCreatedByAnnotation,
 } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { loadNextVersion } from './next-version.ts';
@@ -66,8 +67,8 @@ const writeObjectLikeKubectl = (
 };
 
 /**
- * Writes a new object as Helm would. The action's `created-by` annotation is added in a separate patch, so that Helm
- * does not own the annotation and a failed upgrade does not remove it.
+ * Writes a new object as Helm would. The action's `created-by` annotation is set in a separate patch, so that Helm does
+ * not own it and a failed upgrade does not remove it. Until then it is provisional, in case the runner dies in between.
  */
 const writeObjectLikeHelm = async (
   context: TaskContext,
@@ -78,9 +79,10 @@ const writeObjectLikeHelm = async (
   const { helm } = context.plan;
   const buildWriteRequest = (live: KubeObject | null): WriteRequest | null => {
     if (live !== null && action !== 'update') return null;
+    const object = withHelmOrKubectlOwnershipMetadata(context, desired);
     return buildWriteRequestAsHelmFieldManager(
       ref,
-      withHelmOrKubectlOwnershipMetadata(context, desired),
+      live === null ? withProvisionalCreatedByAnnotation(object, context.rolloutId) : object,
       live,
       helm?.isServerSide === true,
     );

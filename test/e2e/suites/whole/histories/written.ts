@@ -16,6 +16,8 @@ const ROLLBACK: HistoryStep = { kind: 'rollback' };
 const BAD: ReleaseEnding = { kind: 'bad' };
 /** With the routes outside the chart, Helm is the first to write the worker. */
 const INSIDE_HELM = /^PATCH deployments\/worker$/;
+/** A server-side apply creates an object with a PATCH. */
+const CREATES_POLICY = /^(?:POST networkpolicies|PATCH networkpolicies\/allow-all)$/;
 
 const buildVersion = (number: number, changes: Partial<AppVersion>): AppVersion => ({
   ...PLAIN_VERSION,
@@ -49,6 +51,11 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     steps: [release(1, { token: 'made-up-token-1', readable: ['secrets'], workerQueue: 'q1' }), ROLLBACK, ROLLBACK],
   },
   { name: 'new-access', tools: APPLY_AND_HELM, steps: [release(1, { hasWideAccess: true }, BAD)] },
+  {
+    name: 'killed-after-create',
+    tools: APPLY_AND_HELM,
+    steps: [release(1, { hasWideAccess: true }, { kind: 'killed', at: CREATES_POLICY, recovery: 'abort' })],
+  },
   {
     name: 'kept-database',
     tools: APPLY_AND_HELM,
