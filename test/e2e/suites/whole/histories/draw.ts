@@ -80,6 +80,8 @@ interface DrawState {
   releasedBy: 'action' | 'team' | null;
   /** False once the live objects may differ from Helm's last revision, which is all that `helm rollback` knows. */
   matchesChart: boolean;
+  /** True if a killed release may have left a failed Helm revision as the last one. */
+  mayHaveFailedRevision: boolean;
 }
 
 const isSurelyPromoted = (ending: ReleaseEnding): boolean =>
@@ -93,6 +95,8 @@ const drawRelease = (dice: Dice, state: DrawState, step: number, ending: Release
     state.matchesChart = false;
     return { kind: 'image', tag, followers: dice.chance(0.6), ending };
   }
+  if (isSurelyPromoted(ending)) state.mayHaveFailedRevision = false;
+  else if (ending.kind === 'killed') state.mayHaveFailedRevision = true;
   const changed = drawChanges(dice, state.files, step, dice.between(0, 5));
   const keepsImage = ending.kind === 'promoted' && dice.chance(0.2);
   const version = keepsImage ? changed : { ...changed, tag, apiTag: dice.chance(0.7) ? `v${step}` : changed.apiTag };
@@ -124,6 +128,7 @@ const drawTeamRelease = (dice: Dice, state: DrawState, step: number, tool: TeamT
     state.matchesChart = false;
     return { kind: 'set-image', tag };
   }
+  state.mayHaveFailedRevision = false;
   state.releasedBy = !isHelmTool(tool) || state.matchesChart ? 'team' : null;
   state.files = { ...drawChanges(dice, state.files, step, dice.between(0, 4)), tag, apiTag: tag };
   return { kind: 'team-deploy', version: state.files };
@@ -156,7 +161,7 @@ export const drawHistory = (seed: number): History => {
     hasHooks: isHelmTool(tool) && dice.chance(0.3),
   };
   const installed = drawChanges(dice, PLAIN_VERSION, 0, dice.between(2, 10));
-  const state: DrawState = { files: installed, releasedBy: null, matchesChart: true };
+  const state: DrawState = { files: installed, releasedBy: null, matchesChart: true, mayHaveFailedRevision: false };
   const steps: HistoryStep[] = [];
   const addStep = (draw: (step: number) => HistoryStep): void => void steps.push(draw(steps.length + 1));
   const addEdits = (): void => {
@@ -164,7 +169,10 @@ export const drawHistory = (seed: number): History => {
   };
   const addRollback = (): void => {
     addStep(() => drawRollback(dice, tool, layout));
-    state.releasedBy = 'action';
+    // Such a rollback returns to a Helm revision, and no second one restores the team's edit (docs/operate/rollback.md).
+    const dropsTeamEdit = isHelmTool(tool) && state.mayHaveFailedRevision && state.releasedBy === 'team';
+    state.releasedBy = dropsTeamEdit ? null : 'action';
+    state.mayHaveFailedRevision = false;
     state.matchesChart = false;
   };
 
@@ -177,7 +185,7 @@ export const drawHistory = (seed: number): History => {
   if (state.releasedBy === null) addStep((step) => drawRelease(dice, state, step, { kind: 'promoted' }));
   addEdits();
   addRollback();
-  if (dice.chance(0.15)) addRollback();
+  if (dice.chance(0.15) && state.releasedBy !== null) addRollback();
   addStep((step) => drawIncident(dice, state, step, layout, tool));
   return { name: String(seed), tool, layout, installed, steps };
 };
