@@ -130,6 +130,17 @@ describe('version and weight', () => {
   });
 
   test.each([
+    ['web', []],
+    ['pruned', ['version and weight']],
+  ])('a promotion leaves a route to Service %s, and the team breaks it a second later', (service, checks) => {
+    const routes = [route(0, { web: 1 }), route(60, { [service]: 1 }), route(111, { typo: 1 })];
+    const foreignWrites = [{ at: 111 * SECOND, kind: 'HTTPRoute', namespace: 'shop', name: 'web' }];
+    const record = { runs: [buildRun('promoted')], objects: [deploy(50, 'web', 'v2')], lagMs: 2 * SECOND };
+
+    expect(listFailedChecks({ ...record, routes, foreignWrites })).toEqual(checks);
+  });
+
+  test.each([
     ['20%', []],
     ['0%', ['version and weight']],
   ])('the log says "Canary at %s" while it has 20%%', (weight, checks) => {

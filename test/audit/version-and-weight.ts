@@ -14,7 +14,7 @@ import {
   type RecordedPodSpec,
   readClusterState,
 } from './cluster-state.ts';
-import type { RecordedObject, RecordedRun, WorldRecord } from './record.ts';
+import type { RecordedObject, RecordedRun, RouteVersion, WorldRecord } from './record.ts';
 import { listCanaryWeights, listRouteVersions } from './route-weights.ts';
 
 /** The product reads the route every five seconds, so a true statement about it can be this old. */
@@ -174,10 +174,22 @@ const isRouteNamedIn = (text: string, route: string): boolean => {
   return new RegExp(`\\b${kind} ${name}(?![\\w-])`, 'i').test(text);
 };
 
+/** Lists the routes once they have caught up with a time, without what someone else wrote to them meanwhile. */
+const listCaughtUpRoutes = (record: WorldRecord, at: number): readonly RouteVersion[] => {
+  const caughtUpAt = at + 2 * record.lagMs;
+  const rewritten = record.foreignWrites
+    .filter((write) => write.at > at && write.at <= caughtUpAt + record.lagMs)
+    .map(({ kind, namespace, name }) => `${kind.toLowerCase()}/${namespace}/${name}`);
+  return [
+    ...listRouteVersions(record, at, at).filter(({ route }) => rewritten.includes(route)),
+    ...listRouteVersions(record, caughtUpAt, caughtUpAt).filter(({ route }) => !rewritten.includes(route)),
+  ];
+};
+
 /** Lists the Services that are missing at a time, and still missing once the routes have caught up with it. */
 const listMissingBackends = (record: WorldRecord, at: number, unprunedText = ''): readonly string[] => {
   const states = [readClusterState(record, at), readClusterState(record, at + 2 * record.lagMs)];
-  const services = listRouteVersions(record, at + 2 * record.lagMs, at)
+  const services = listCaughtUpRoutes(record, at)
     .filter(({ route }) => !route.startsWith('ksvc/') && !isRouteNamedIn(unprunedText, route))
     .flatMap(({ rules }) => rules.flat().filter(({ weight }) => weight > 0))
     .map(({ service }) => service);
