@@ -57,6 +57,11 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     steps: [release(1, { hasWideAccess: true }, { kind: 'killed', at: CREATES_POLICY, recovery: 'abort' })],
   },
   {
+    name: 'killed-after-create-re-run',
+    tools: HELM,
+    steps: [release(1, { hasWideAccess: true }, { kind: 'killed', at: CREATES_POLICY, recovery: 're-run' }), ROLLBACK],
+  },
+  {
     name: 'kept-database',
     tools: APPLY_AND_HELM,
     steps: [release(1, { databaseReplicas: 1 }, BAD), release(2, {})],
