@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { LAST_APPLIED_ANNOTATION } from '../../../../../src/base/kube/objects.ts';
 import { ok } from '../../../../../src/base/util/units.ts';
+import { readCreatingRolloutId } from '../../../../../src/releases/whole-release/objects/apply.ts';
 import { HELM_REVISION_ANNOTATION } from '../../../../../src/releases/whole-release/objects/record.ts';
 import { listSaveReplacedObjectsTasks } from '../../../../../src/releases/whole-release/rollback/save.ts';
 import {
@@ -33,6 +34,7 @@ import {
   setUp,
   THEIRS,
   toRef,
+  UNREACHABLE,
 } from './fixtures.ts';
 
 const HPA = 'HorizontalPodAutoscaler/web';
@@ -100,6 +102,19 @@ test.each([
   const { context, listVerbs } = setUp([build('Secret/a', { annotations })], plan, provideFiles([build('Secret/a')]));
   const task = buildCreateBeforeCanaryTask(context, { ref: toRef('Secret/a'), action, when: 'before' });
   expect([await runTask(task), listVerbs()]).toEqual(['done', verbs]);
+});
+
+test('a new Helm object names its rollout after the first write, and a repeated task completes the annotation', async () => {
+  const { context, cluster, get } = setUp([], HELM_PLAN, provideFiles([build('Secret/a')]));
+  const task = buildCreateBeforeCanaryTask(context, { ref: toRef('Secret/a'), action: 'create', when: 'before' });
+  cluster.interfere((verb) => (verb === 'patch' ? UNREACHABLE : undefined));
+  await runTask(task);
+  expect(readCreatingRolloutId(get('Secret/a') as never)).toBe('this-rollout');
+  // The patch takes the annotation from Helm's field manager only if it changes the value.
+  expect(get('Secret/a')?.metadata.annotations).not.toMatchObject(OURS);
+  cluster.interfere(null);
+  expect(await runTask(task)).toBe('done');
+  expect(get('Secret/a')?.metadata.annotations).toMatchObject(OURS);
 });
 
 test.each([
