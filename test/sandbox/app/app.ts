@@ -21,6 +21,8 @@ const CLIENT_TIMEOUT_MS = 30_000;
 const MAX_QUEUE_MS = 15_000;
 /** The time that Prometheus takes to discover a new pod. */
 const POD_DISCOVERY_MS = 5_000;
+/** A router sends its other requests over a connection that it keeps open, and so to the same worker process. */
+const NEW_CONNECTION_SHARE = 0.05;
 const STABLE_SERVICE = 'checkout';
 const CANARY_SERVICE = 'checkout-canary';
 
@@ -81,7 +83,9 @@ interface Pod {
   readonly createdAt: number;
   /** The offset of the pod's probes and scrapes, as a fraction of their interval. */
   readonly phase: number;
+  /** The counters of the worker process that serves most users. */
   readonly target: ScrapeTarget;
+  readonly otherWorkers: readonly ScrapeTarget[];
   isReady: boolean;
   readyAt: number | null;
   startedAt: number;
@@ -95,7 +99,7 @@ interface Pod {
 interface AppState {
   readonly scenario: Scenario;
   readonly platform: Platform;
-  readonly random: Readonly<Record<'users' | 'fault' | 'phases' | 'speeds', () => number>>;
+  readonly random: Readonly<Record<'users' | 'fault' | 'phases' | 'speeds' | 'workers', () => number>>;
   readonly visitor: (now: number) => Visitor | null;
   readonly pods: Map<string, Pod>;
   readonly router: ScrapeTarget;
@@ -120,6 +124,7 @@ const syncPods = (state: AppState, now: number): void => {
       ...{ index: state.createdPods++, isFresh: state.ticks > 1, node },
       latencyFactor: 1 + (state.scenario.podSpeedSpread ?? 0) * (2 * state.random.speeds() - 1),
       ...{ target: createScrapeTarget(), isReady, readyAt: null, startedAt: now, firstUserAt: null, served: 0 },
+      otherWorkers: Array.from({ length: (state.scenario.workers ?? 1) - 1 }, createScrapeTarget),
       busyUntil: now,
       probes: 0,
     };
@@ -192,12 +197,18 @@ const drawHealthyResponse = (state: AppState, pod: Pod, visitor: Visitor | null)
   return { route: name, code, ms: drawLatencyMs(state, ms * pod.latencyFactor * (visitor?.slowness ?? 1)) };
 };
 
+/** Returns the counters of the worker process that accepts a new connection, which every probe and scrape opens. */
+const pickWorker = ({ random }: AppState, { target, otherWorkers }: Pod): ScrapeTarget =>
+  otherWorkers[Math.floor(random.workers() * (otherWorkers.length + 1))] ?? target;
+
 const recordResponse = (state: AppState, { pod, service }: Destination, response: Response, now: number): void => {
   const finalResponse = response.code === STATUS_HANGS ? { ...response, ms: CLIENT_TIMEOUT_MS } : response;
   const { code, ms } = finalResponse;
   state.platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms });
   const finish = (): void => {
-    countRequestInPod(state.scenario, pod, finalResponse);
+    const isNewConnection = state.random.workers() < NEW_CONNECTION_SHARE;
+    const target = isNewConnection ? pickWorker(state, pod) : pod.target;
+    countRequestInPod(state.scenario, { name: pod.name, isNew: pod.isNew, target }, finalResponse);
     if (state.scenario.hasIstioSidecar) observeLatencyInSidecar(pod, finalResponse);
     countRequestInRouter(state.scenario, state.router, service, finalResponse);
   };
@@ -289,7 +300,7 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
   const countRequest = (route: string, code: number, ms: number): void => {
     if (!countsProbes) return;
     pod.probes += 1;
-    countRequestInPod(scenario, pod, { route, code, ms });
+    countRequestInPod(scenario, { ...pod, target: pickWorker(state, pod) }, { route, code, ms });
     platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms, isSynthetic: true });
   };
   if (isDueThisTick(now, probeSeconds * 1000, pod.phase)) countRequest(probePath, pod.isReady ? 200 : 503, 1);
@@ -301,7 +312,10 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
     const { isNew, served: userRequests, probes } = pod;
     const activity = { isNew, userRequests, probes, seconds: (now - pod.startedAt) / 1000 };
     for (const sample of scenario.listOwnSeries?.(activity) ?? []) setPodSeries(pod.target, pod.name, sample);
-    scrapeTarget(platform.samples, pod.target, now);
+    // A series that the next worker lacks becomes stale.
+    if (pod.otherWorkers.length > 0)
+      for (const worker of [pod.target, ...pod.otherWorkers]) scrapeTarget(platform.samples, worker, now - 1, true);
+    scrapeTarget(platform.samples, pickWorker(state, pod), now);
     if (scenario.exporter !== 'express') countRequest('/metrics', 200, 4);
   }
   if (pod.isNew && oomSeconds !== undefined && now - pod.startedAt > oomSeconds * 1000) {
@@ -352,6 +366,7 @@ export const createApp = (scenario: Scenario, platform: Platform, seed: number):
     fault: streams('fault'),
     phases: streams('phases'),
     speeds: streams('speeds'),
+    workers: streams('workers'),
   };
   const { sessions, rps = 50 } = scenario;
   const state: AppState = {

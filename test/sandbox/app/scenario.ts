@@ -98,6 +98,8 @@ export interface Scenario {
   readonly rpsFactor?: (age: number) => number;
   /** The number of stable pods. Defaults to 3. */
   readonly replicas?: number;
+  /** The number of worker processes that share a pod's port, each with its own counters. Defaults to 1. */
+  readonly workers?: number;
   /** The number of nodes. Defaults to 1. */
   readonly nodes?: number;
   /** Each pod's latency is multiplied by a factor that differs from 1 by up to this much. */
