@@ -14,6 +14,7 @@ const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
   'uncounted-errors': 'it logs errors that the metrics do not count',
   'low-share': 'the canary did less than its share of the work',
   'silent-pods': 'some canary pods went silent',
+  'unreliable-counters': 'its counters do not show that it served users',
   'stable-degrades': "stable's errors rose with the weight",
   'route-vanished': 'a route lost its traffic',
   'did-not-return': 'it had a short problem at full load',

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { type Infer, textSchema } from './schema.ts';
 
 /** The concerns that the metrics may be blind, because something else that the run has seen disagrees with them. */
-const DISAGREEMENTS = ['uncounted-errors', 'low-share', 'silent-pods'] as const;
+const DISAGREEMENTS = ['uncounted-errors', 'low-share', 'silent-pods', 'unreliable-counters'] as const;
 
 export const concernSchema = z.object({
   kind: z.enum([

@@ -130,6 +130,22 @@ const describeSilentPods = (rollout: Rollout, metric: MetricState): string | nul
     : null;
 };
 
+/** Counters that have decreased cannot be compared with the weight, so a canary that hangs can pass on its probes. */
+const describeUnreliableCounters = ({ plan, analysis }: Rollout): string | null => {
+  const mayHideHang = ({ name, hasCounterDrop, traffic }: MetricState): boolean => {
+    const spec = plan.metrics.find((metric) => metric.name === name);
+    if (!hasCounterDrop || spec === undefined || spec.kind === 'measured' || !isDetectingHangs(spec)) return false;
+    const { signals } = spec;
+    const mayCountProbes =
+      signals === undefined ||
+      (signals.podLabel !== null && (signals.routeLabels.length === 0 || signals.probes.length > 0));
+    return mayCountProbes && traffic?.countsByStep.every(mayBeOnlyProbes) === true;
+  };
+  return analysis.metrics.some(mayHideHang)
+    ? 'Counters decreased without a restart, and the canary counted so few requests that all may be health probes. Check that the new version answers users. If worker processes share a metrics port, export their sum'
+    : null;
+};
+
 /** Lists what disagrees with the metrics' pass, but is no proof against the canary. */
 export const listDisagreements = (rollout: Rollout): readonly Concern[] => {
   const concerns: Concern[] = [];
@@ -142,6 +158,6 @@ export const listDisagreements = (rollout: Rollout): readonly Concern[] => {
   if (metric !== undefined) {
     add('low-share', describeLowShare(rollout, metric));
     add('silent-pods', describeSilentPods(rollout, metric));
-  }
+  } else add('unreliable-counters', describeUnreliableCounters(rollout));
   return concerns;
 };

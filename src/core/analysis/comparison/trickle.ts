@@ -52,7 +52,8 @@ export const isTrickleOver = (rollout: Rollout): boolean => {
     looksBroken ||= assessBrokenCanary(rollout, spec, metric).looksBroken;
     if (spec.name !== rollout.plan.trickle?.metric) continue;
     const { successes, scrapedMs, hasSeries } = countTrickleSuccesses(rollout, spec, metric, rollout.stage.since);
-    if (scrapedMs >= MAX_TRICKLE_MS && (hasSeries || !canRunControl(rollout, spec, 'silence'))) return true;
+    const mayProveSilence = !hasSeries && !metric.hasCounterDrop && canRunControl(rollout, spec, 'silence');
+    if (scrapedMs >= MAX_TRICKLE_MS && !mayProveSilence) return true;
     isAnswered = successes >= MIN_TRICKLE_SUCCESSES;
   }
   return isAnswered && !looksBroken;
@@ -83,6 +84,8 @@ export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
   if (scorePoissonShortfall(withProbes + failures, expected) < SILENCE.logOdds) return null;
   if (requests - withProbes >= expected / 4)
     return buildFailure('client-errors', `hardly any of the canary's ${formatCount(requests)} requests succeeded`);
+  // If worker processes share a metrics port, every scrape may have missed the one that served the trickle.
+  if (metric.hasCounterDrop) return null;
   const period = `${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
   // Own counters do not show whether their few requests are probes or users.
   if (spec.signals === undefined && withProbes > SILENCE.successes)

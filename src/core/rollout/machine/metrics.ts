@@ -180,7 +180,7 @@ const withQueryAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[
 const withCounterDecreaseWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
   if (pod === undefined || rollout.analysis.hasWarnedOfCounterDrop) return rollout;
   const sourceText = POD_NAME_PATTERN.test(pod) ? `pod ${pod}` : 'series without a known pod';
-  const text = `Counters decreased without a container restart (${sourceText}). Several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only increases above the highest value are analysed, so the counts are too low`;
+  const text = `Counters decreased without a container restart (${sourceText}). Several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. The counts are therefore unreliable, and may not show that the canary hangs`;
   return updateRollout(rollout, {
     analysis: { hasWarnedOfCounterDrop: true },
     record: { warnings: [...rollout.record.warnings, text] },
