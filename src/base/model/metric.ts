@@ -275,6 +275,8 @@ export const metricStateSchema = z.object({
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
   hasCounterDrop: flagSchema,
+  /** True if stable's counters are among those, so that the new version is not the cause. */
+  hasStableCounterDrop: flagSchema,
   /** True once the rollout has warned that stable's failures come in bursts. */
   hasWarnedOfBursts: flagSchema,
   /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */

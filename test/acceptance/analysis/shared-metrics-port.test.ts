@@ -13,14 +13,20 @@ const release = async (name: string, seed: number, overrides: Partial<Scenario> 
   return (await runAppScenario({ ...scenario, inputs }, seed, UNAUDITED)).run;
 };
 
-const hasHeadlineWarning = ({ summary }: { summary: string }): boolean => /^[^\n]*⚠️/.test(summary);
+const warnsOfCounters = ({ summary }: { summary: string }): boolean => /^.*⚠️.*counters/.test(summary);
 
-// With these seeds, the first scrapes miss the worker that serves the trickle.
-test.each([3, 5, 19])('a good version is promoted without a control (seed %i)', async (seed) => {
+// In most releases, the first scrapes miss the worker that serves the trickle.
+test.each([1, 2, 3, 4])('a good version is promoted without a control (seed %i)', async (seed) => {
   const run = await release('equal', seed);
 
-  expect([run.outputs['status'], hasHeadlineWarning(run)], run.stdout).toEqual(['promoted', false]);
+  expect([run.outputs['status'], warnsOfCounters(run)], run.stdout).toEqual(['promoted', false]);
   expect(run.stdout).not.toMatch(CONTROL_START_LINE);
+});
+
+test('a good version is promoted on own counters', async () => {
+  const run = await release('hangs-all-300rps-own-counters', 1, { change: () => null, countsProbes: true });
+
+  expect([run.outputs['status'], warnsOfCounters(run)], run.stdout).toEqual(['promoted', false]);
 });
 
 test.each([
@@ -30,11 +36,21 @@ test.each([
   expect((await release(name, 1)).outputs).toMatchObject({ status: 'rolled-back', 'reason-code': reasonCode });
 });
 
+test('a canary that hangs stays in the trickle if only its own counters decrease', async () => {
+  // Frequent scrapes make the counters decrease before the verdict.
+  const app = { workers: 1, newWorkers: 3, countsProbes: true, scrapeSeconds: 5 };
+  const run = await release('hangs-all-300rps-own-counters', 1, app);
+
+  expect(run.stdout).toContain('Counters decreased');
+  expect(run.outputs['status'], run.stdout).toBe('rolled-back');
+  expect(run.stdout).not.toContain('Setting canary weight to 20%');
+});
+
 test.each<[string, Partial<Scenario>]>([
   ['hangs-all-300rps-own-counters', { countsProbes: true }],
   ['hangs-all', { exporter: 'express' }],
 ])('%s passes on its probes with %j, and the headline warns', async (name, overrides) => {
   const run = await release(name, 1, overrides);
 
-  expect([run.outputs['status'], hasHeadlineWarning(run)], run.summary).toEqual(['promoted', true]);
+  expect([run.outputs['status'], warnsOfCounters(run)], run.summary).toEqual(['promoted', true]);
 });

@@ -117,6 +117,7 @@ const scrapeTarget = (samples: SeriesStore, target: ScrapeTarget, at: number, is
 };
 
 const syncPods = (state: AppState, now: number): void => {
+  const { workers = 1, newWorkers } = state.scenario;
   const podStatuses = state.platform.pods();
   for (const { name, isNew, isReady, node } of podStatuses) {
     const pod = state.pods.get(name) ?? {
@@ -124,7 +125,7 @@ const syncPods = (state: AppState, now: number): void => {
       ...{ index: state.createdPods++, isFresh: state.ticks > 1, node },
       latencyFactor: 1 + (state.scenario.podSpeedSpread ?? 0) * (2 * state.random.speeds() - 1),
       ...{ target: createScrapeTarget(), isReady, readyAt: null, startedAt: now, firstUserAt: null, served: 0 },
-      otherWorkers: Array.from({ length: (state.scenario.workers ?? 1) - 1 }, createScrapeTarget),
+      otherWorkers: Array.from({ length: ((isNew && newWorkers) || workers) - 1 }, createScrapeTarget),
       busyUntil: now,
       probes: 0,
     };

@@ -100,6 +100,8 @@ export interface Scenario {
   readonly replicas?: number;
   /** The number of worker processes that share a pod's port, each with its own counters. Defaults to 1. */
   readonly workers?: number;
+  /** The new version's `workers`, if they differ. */
+  readonly newWorkers?: number;
   /** The number of nodes. Defaults to 1. */
   readonly nodes?: number;
   /** Each pod's latency is multiplied by a factor that differs from 1 by up to this much. */

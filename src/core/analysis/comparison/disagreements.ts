@@ -134,12 +134,14 @@ const describeSilentPods = (rollout: Rollout, metric: MetricState): string | nul
 const describeUnreliableCounters = ({ plan, analysis }: Rollout): string | null => {
   const mayHideHang = ({ name, hasCounterDrop, traffic }: MetricState): boolean => {
     const spec = plan.metrics.find((metric) => metric.name === name);
-    if (!hasCounterDrop || spec === undefined || spec.kind === 'measured' || !isDetectingHangs(spec)) return false;
+    if (!hasCounterDrop || spec === undefined || spec.kind === 'measured' || spec.dryRun) return false;
     const { signals } = spec;
     const mayCountProbes =
       signals === undefined ||
       (signals.podLabel !== null && (signals.routeLabels.length === 0 || signals.probes.length > 0));
-    return mayCountProbes && traffic?.countsByStep.every(mayBeOnlyProbes) === true;
+    // The scrapes of a single step can all miss a good version's busy worker.
+    const steps = traffic?.countsByStep ?? [];
+    return isDetectingHangs(spec) && mayCountProbes && steps.length > 0 && steps.every(mayBeOnlyProbes);
   };
   return analysis.metrics.some(mayHideHang)
     ? 'Counters decreased without a restart, and the canary counted so few requests that all may be health probes. Check that the new version answers users. If worker processes share a metrics port, export their sum'

@@ -52,7 +52,7 @@ export const isTrickleOver = (rollout: Rollout): boolean => {
     looksBroken ||= assessBrokenCanary(rollout, spec, metric).looksBroken;
     if (spec.name !== rollout.plan.trickle?.metric) continue;
     const { successes, scrapedMs, hasSeries } = countTrickleSuccesses(rollout, spec, metric, rollout.stage.since);
-    const mayProveSilence = !hasSeries && !metric.hasCounterDrop && canRunControl(rollout, spec, 'silence');
+    const mayProveSilence = !hasSeries && !metric.hasStableCounterDrop && canRunControl(rollout, spec, 'silence');
     if (scrapedMs >= MAX_TRICKLE_MS && !mayProveSilence) return true;
     isAnswered = successes >= MIN_TRICKLE_SUCCESSES;
   }
@@ -85,7 +85,8 @@ export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
   if (requests - withProbes >= expected / 4)
     return buildFailure('client-errors', `hardly any of the canary's ${formatCount(requests)} requests succeeded`);
   // If worker processes share a metrics port, every scrape may have missed the one that served the trickle.
-  if (metric.hasCounterDrop) return null;
+  // A drop on the canary alone is no excuse, because a hang can make its process restart.
+  if (metric.hasStableCounterDrop) return null;
   const period = `${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
   // Own counters do not show whether their few requests are probes or users.
   if (spec.signals === undefined && withProbes > SILENCE.successes)

@@ -359,6 +359,7 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   total: { ...metric.total, [version]: addUserCounts(metric.total[version], pollCounts.totals) },
   ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
   ...(pollCounts.podsWithCounterDrop.length > 0 && { hasCounterDrop: true }),
+  ...(version === 'stable' && pollCounts.podsWithCounterDrop.length > 0 && { hasStableCounterDrop: true }),
   ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasOverSubtracted: true }),
   ...(version === 'canary' &&
     pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),

@@ -125,7 +125,7 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;
   // A metric that sees only some of the requests gives no reliable traffic share. That happens when several worker
   // processes share one metrics port.
-  if (isPreset && state.hasCounterDrop === true) return null;
+  if (isPreset ? state.hasCounterDrop : state.hasStableCounterDrop) return null;
   const expectedShare = rollout.traffic.desired.canary / ALL_TRAFFIC;
   const standardError = Math.sqrt((expectedShare * (1 - expectedShare)) / observed.requests);
   const minTolerance = isPreset ? estimateStickyClientShare(state) : 0.03;
