@@ -206,10 +206,13 @@ const checkBackendsExist = (record: WorldRecord, run: RecordedRun): string[] => 
     );
   // Like kubectl, `prune` leaves a route that the user has removed together with its Service. A warning names it.
   // Another one names a route that the user has allowed to break.
-  const unpruned =
-    readClaimedResult(run)?.findings?.filter(({ rule }) =>
-      ['prune-keeps-object', 'traffic-path-broken'].includes(rule),
-    ) ?? [];
+  // The next run may break it before the routes have caught up with this one.
+  const nextRuns = record.runs.filter(
+    ({ startedAt }) => startedAt >= run.endedAt && startedAt <= run.endedAt + 2 * record.lagMs,
+  );
+  const unpruned = [run, ...nextRuns]
+    .flatMap((each) => readClaimedResult(each)?.findings ?? [])
+    .filter(({ rule }) => ['prune-keeps-object', 'traffic-path-broken'].includes(rule));
   return listMissingBackends(record, run.endedAt, unpruned.map(({ message }) => message).join())
     .filter((service) => !missingBefore.includes(service) && !isDeletedByOthers(service))
     .map((service) => `a route sends users to Service ${service}, which does not exist`);
