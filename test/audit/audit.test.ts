@@ -141,15 +141,22 @@ describe('version and weight', () => {
   });
 
   test.each([
-    ['web', []],
-    ['other', ['version and weight']],
-  ])('the next run breaks a route a second after a promotion, and warns of HTTPRoute %s', (name, checks) => {
-    const findings = [{ rule: 'traffic-path-broken', message: `Requests to HTTPRoute ${name} would fail` }];
-    const runs = [buildRun('promoted'), buildRun('promoted', { from: 111, tags: ['v2', 'v2'], result: { findings } })];
-    const routes = [route(0, { web: 1 }), route(112, { typo: 1 })];
+    ['web', 'web', []],
+    ['pruned', 'web', ['version and weight']],
+    ['web', 'other', ['version and weight']],
+  ])(
+    'a promotion routes to Service %s, and the next run breaks that and warns of HTTPRoute %s',
+    (service, name, checks) => {
+      const findings = [{ rule: 'traffic-path-broken', message: `Requests to HTTPRoute ${name} would fail` }];
+      const runs = [
+        buildRun('promoted'),
+        buildRun('promoted', { from: 111, tags: ['v2', 'v2'], result: { findings } }),
+      ];
+      const routes = [route(0, { web: 1 }), route(60, { [service]: 1 }), route(112, { typo: 1 })];
 
-    expect(listFailedChecks({ runs, routes, objects: [deploy(50, 'web', 'v2')], lagMs: 2 * SECOND })).toEqual(checks);
-  });
+      expect(listFailedChecks({ runs, routes, objects: [deploy(50, 'web', 'v2')], lagMs: 2 * SECOND })).toEqual(checks);
+    },
+  );
 
   test.each([
     ['20%', []],

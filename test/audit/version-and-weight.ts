@@ -174,15 +174,21 @@ const isRouteNamedIn = (text: string, route: string): boolean => {
   return new RegExp(`\\b${kind} ${name}(?![\\w-])`, 'i').test(text);
 };
 
-/** Lists the routes once they have caught up with a time, without what someone else wrote to them meanwhile. */
+/** Lists the routes once they have caught up with a time, without what someone else or the next run broke meanwhile. */
 const listCaughtUpRoutes = (record: WorldRecord, at: number): readonly RouteVersion[] => {
   const caughtUpAt = at + 2 * record.lagMs;
   const rewritten = record.foreignWrites
     .filter((write) => write.at > at && write.at <= caughtUpAt + record.lagMs)
     .map(({ kind, namespace, name }) => `${kind.toLowerCase()}/${namespace}/${name}`);
+  const warningsOfNextRuns = record.runs
+    .filter(({ startedAt }) => startedAt > at && startedAt <= caughtUpAt)
+    .flatMap((run) => readClaimedResult(run)?.findings ?? [])
+    .filter(({ rule }) => rule === 'traffic-path-broken');
+  const isRewritten = ({ route }: RouteVersion): boolean =>
+    rewritten.includes(route) || warningsOfNextRuns.some(({ message }) => isRouteNamedIn(message, route));
   return [
-    ...listRouteVersions(record, at, at).filter(({ route }) => rewritten.includes(route)),
-    ...listRouteVersions(record, caughtUpAt, caughtUpAt).filter(({ route }) => !rewritten.includes(route)),
+    ...listRouteVersions(record, at, at).filter(isRewritten),
+    ...listRouteVersions(record, caughtUpAt, caughtUpAt).filter((version) => !isRewritten(version)),
   ];
 };
 
@@ -206,13 +212,10 @@ const checkBackendsExist = (record: WorldRecord, run: RecordedRun): string[] => 
     );
   // Like kubectl, `prune` leaves a route that the user has removed together with its Service. A warning names it.
   // Another one names a route that the user has allowed to break.
-  // The next run may break it before the routes have caught up with this one.
-  const nextRuns = record.runs.filter(
-    ({ startedAt }) => startedAt >= run.endedAt && startedAt <= run.endedAt + 2 * record.lagMs,
-  );
-  const unpruned = [run, ...nextRuns]
-    .flatMap((each) => readClaimedResult(each)?.findings ?? [])
-    .filter(({ rule }) => ['prune-keeps-object', 'traffic-path-broken'].includes(rule));
+  const unpruned =
+    readClaimedResult(run)?.findings?.filter(({ rule }) =>
+      ['prune-keeps-object', 'traffic-path-broken'].includes(rule),
+    ) ?? [];
   return listMissingBackends(record, run.endedAt, unpruned.map(({ message }) => message).join())
     .filter((service) => !missingBefore.includes(service) && !isDeletedByOthers(service))
     .map((service) => `a route sends users to Service ${service}, which does not exist`);
