@@ -75,7 +75,9 @@ export const wasReleasedOutsideHelm = async (planning: PlanningContext, helm: He
   if (stable === null || spec.groupDeployments !== undefined || latest?.status !== 'deployed') return false;
   const record = readReleaseRecord(stable);
   if (record?.via === 'helm' && record.openRollback !== undefined && record.isComplete !== true) return false;
-  const followersAt = record?.via === 'followers' ? record.promotedAt : undefined;
+  // A later edit of the pod template does not make Helm's revision the last release again.
+  const lastRelease = parseReleaseRecord(stable);
+  const followersAt = lastRelease?.via === 'followers' ? lastRelease.promotedAt : undefined;
   if (Math.max(parseLastReleaseAnnotation(stable).templateOnlyAt ?? 0, followersAt ?? 0) > latest.updatedAt)
     return true;
 

@@ -101,6 +101,17 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     steps: [release(1, { search: null }), ROLLBACK],
   },
   {
+    name: 'edit-between-rollbacks',
+    tools: HELM,
+    steps: [
+      release(1, {}),
+      { kind: 'image', tag: 'v2', followers: true, ending: { kind: 'promoted' } },
+      ROLLBACK,
+      { kind: 'edit', edit: 'add-web-env' },
+      { kind: 'rollback', namesChart: true },
+    ],
+  },
+  {
     name: 'short-helm-history',
     tools: HELM,
     layout: { helmFlags: ['--history-max=2'] },

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { RELEASE_RECORD_ANNOTATION } from '../../../../../src/base/kube/last-release.ts';
-import { loadHelmRollback } from '../../../../../src/releases/whole-release/plan/helm-rollback.ts';
+import {
+  loadHelmRollback,
+  wasReleasedOutsideHelm,
+} from '../../../../../src/releases/whole-release/plan/helm-rollback.ts';
 import { createFakeCluster } from '../../../../fakes/cluster.ts';
 import { object, setUp, toRef } from './fixtures.ts';
 
@@ -56,3 +59,26 @@ test.each<[string, object[], [number, number], number[] | string[], number[]?]>(
       : result.problem.map(({ rule }) => rule),
   ).toEqual(expected);
 });
+
+test.each([
+  [1_000, true],
+  [3_000, false],
+])(
+  "with an edited `followers` release at 2,000 and Helm's revision at %i, outside Helm is %s",
+  async (updatedAt, expected) => {
+    const record = {
+      via: 'followers',
+      digest: 'd',
+      changes: [],
+      migrations: [],
+      promotedAt: 2_000,
+      template: 'unedited',
+    };
+    const stable = object('Deployment/web');
+    Object.assign(stable.metadata, { annotations: { [RELEASE_RECORD_ANNOTATION]: JSON.stringify(record) } });
+    const { planning } = setUp([stable], {}, { readRevision: async () => ({ ok: true, value: { objects: [] } }) });
+    const helm = { readHistory: async () => ({ ok: true, value: [{ number: 1, status: 'deployed', updatedAt }] }) };
+
+    expect(await wasReleasedOutsideHelm(planning, helm as never)).toBe(expected);
+  },
+);
