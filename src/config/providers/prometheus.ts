@@ -1,6 +1,6 @@
 import type { PrometheusSpec } from '../../base/model/providers-spec.ts';
 import { type ConfigReader, getScalarInput, getValidInput } from '../reader/fields.ts';
-import { PEM_CERTIFICATE } from '../text/credentials.ts';
+import { isTenantHeader, PEM_CERTIFICATE } from '../text/credentials.ts';
 import type { ReportError } from '../text/reporter.ts';
 import type { ScalarTree } from '../text/tree.ts';
 import { readCloudAuth } from './auth.ts';
@@ -58,7 +58,7 @@ const withCloudAuth = (reader: ConfigReader, spec: PrometheusSpec): PrometheusSp
 
 /**
  * Reads the `prometheus` input with its headers, CA and login, and reports every error. Returns null if the URL is
- * unset or invalid.
+ * unset or invalid, or may not receive the headers.
  */
 export const readPrometheusSpec = (reader: ConfigReader): PrometheusSpec | null => {
   const { report } = reader;
@@ -93,12 +93,13 @@ export const readPrometheusSpec = (reader: ConfigReader): PrometheusSpec | null 
   if (address.kind === 'url' && sendsCredentialsUnencrypted(address.url, requestHeaders)) {
     reader.warn('credentials-over-http', 'Credentials are sent to `prometheus` unencrypted, over `http://`');
   }
-  // A pull request can change a URL in the config file, and so redirect the secret headers. This is an error for other
-  // metrics providers, but only a warning for Prometheus, for compatibility with this action's first version.
-  if (address.kind === 'url' && urlInput?.source === 'file' && headers.length > 0)
-    reader.warn(
+  if (urlInput?.source === 'file' && headers.some(([name, value]) => !isTenantHeader(`${name}: ${value}`))) {
+    report(
+      urlInput.tree.place,
+      'A pull request can change this address, so `prometheus-headers` are not sent to it. Move `prometheus` to the step that sets the headers, or pass it as a flag',
       'credentials-to-file-address',
-      '`prometheus-headers` are sent to a URL from the config file, which a pull request can change. Set `prometheus` as an input or flag',
     );
+    return null;
+  }
   return withCloudAuth(reader, { address, headers: requestHeaders, ca });
 };

@@ -27,9 +27,9 @@ export const readValidMetricSources = (reader: ConfigReader): ProvidersSpec => {
   );
   const prometheus = readPrometheusSpec({
     ...reader,
-    report: (place, message) => {
+    report: (place, message, rule) => {
       isValid = false;
-      reader.report(place, message);
+      reader.report(place, message, rule);
     },
   });
   return {

@@ -6,6 +6,7 @@ import {
   findCredentialsInText,
   findRandomLookingStrings,
   isCredentialName,
+  isTenantHeader,
   listBasicAuthSecrets,
   PEM_CERTIFICATE,
 } from '../text/credentials.ts';
@@ -17,17 +18,11 @@ const MIN_SECRET_LENGTH = 3;
 type Inputs = Readonly<Record<string, string>>;
 
 /**
- * Tenant headers are not masked. A tenant ID often equals a team, namespace or Deployment name, and those appear in
- * every report.
- */
-const TENANT_HEADER = /^\s*(?:X-Scope-OrgID|THANOS-TENANT)\s*:\s*[\w.|-]+\s*$/i;
-
-/**
  * Lists the parts of a header line to mask: its value, or the likely value in a line such as `-H 'Name: value'`,
  * `Name=value` or JSON.
  */
 const listHeaderSecrets = (line: string): readonly string[] => {
-  if (TENANT_HEADER.test(line) && findRandomLookingStrings(line).length === 0) return [];
+  if (isTenantHeader(line)) return [];
   const colonIndex = line.indexOf(':');
   const value = line.slice(colonIndex + 1).trim();
   const [scheme = '', ...credentials] = value.split(/\s+/);

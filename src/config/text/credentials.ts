@@ -101,3 +101,12 @@ export const findRandomLookingStrings = (text: string): readonly string[] =>
   });
 
 export const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----\s[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
+
+const TENANT_HEADER = /^\s*(?:X-Scope-OrgID|THANOS-TENANT)\s*:\s*[\w.|-]+\s*$/i;
+
+/**
+ * True for a header line that only names a tenant, which is not a secret. A tenant ID often equals a team, namespace or
+ * Deployment name, and those appear in every report.
+ */
+export const isTenantHeader = (line: string): boolean =>
+  TENANT_HEADER.test(line) && findRandomLookingStrings(line).length === 0;

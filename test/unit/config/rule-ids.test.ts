@@ -123,10 +123,20 @@ describe('rule ids of inputs', () => {
 });
 
 describe('rule ids of the config file', () => {
-  test('warns if `prometheus-headers` are sent to a URL from the config file', () => {
-    const inputs = { prometheus: '', 'prometheus-headers': 'Authorization: Bearer made-up-token' };
+  test.each([
+    ['Authorization: Bearer made-up-token', PROMETHEUS_URL],
+    ['X-Scope-OrgID: shop\nX-Api-Key: made-up-key', PROMETHEUS_URL],
+    ['X-Api-Key: made-up-key', 'service://monitoring/prometheus:9090'],
+  ])('rejects the headers %j for %s in the config file', (headers, address) => {
+    const result = parseInputs({ prometheus: '', 'prometheus-headers': headers }, `prometheus: ${address}`);
 
-    expectAcceptedWith(parseInputs(inputs, `prometheus: ${PROMETHEUS_URL}`), 'credentials-to-file-address');
+    expect(listRuleIds(result)).toEqual({ errors: ['credentials-to-file-address'], others: [] });
+  });
+
+  test('accepts a tenant ID for an address in the config file', () => {
+    const inputs = { prometheus: '', 'prometheus-headers': 'X-Scope-OrgID: shop' };
+
+    expect(listRuleIds(parseInputs(inputs, `prometheus: ${PROMETHEUS_URL}`))).toEqual({ errors: [], others: [] });
   });
 
   test("warns that `command: rollback` ignores the config file's image", () => {

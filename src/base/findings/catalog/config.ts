@@ -151,8 +151,8 @@ export const CONFIG_CATALOG = {
     'A URL in the config file holds credentials. Rotate them, and pass them as an input from a secret.',
   ),
   'credentials-over-http': defineConfigWarning('Credentials are sent over plain HTTP. Use `https://`.'),
-  'credentials-to-file-address': defineConfigWarning(
-    '`prometheus-headers` go to an address that a pull request can change. Set `prometheus` in the workflow.',
+  'credentials-to-file-address': defineConfigError(
+    '`prometheus-headers` would go to an address in the config file, which a pull request can change. Set `prometheus` in the workflow.',
   ),
   'address-normalised': defineConfigWarning(
     "The scheme, port or path of a provider's address was inferred or looks wrong. Write its full base URL.",

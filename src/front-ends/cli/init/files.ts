@@ -64,6 +64,8 @@ const belongsInConfigFile = ({ name, inConfigFile }: (typeof INPUTS)[number], va
   // The overrides of one service have no `deployment`, and only the config file can hold them.
   if (name === 'require-analysis' && 'deployment' in values) return false;
   if (name === 'until' && hasUntilVerdictInput(values)) return false;
+  // A pull request can change the config file, so an address that gets credentials stays beside them.
+  if (name === 'prometheus' && ('prometheus-headers' in values || 'prometheus-login' in values)) return false;
   const hasSecret = /\$\{\{\s*secrets\./.test(text) || (name === 'prometheus' && hasUrlCredentials(text));
   return inConfigFile && name !== 'image' && !hasSecret;
 };

@@ -187,3 +187,13 @@ test('rejects a private key in `prometheus-ca`, without quoting it', () => {
     problem: expect.not.stringContaining('Zq'),
   });
 });
+
+test.each([
+  ['prometheus-headers', 'Authorization: Bearer made-up-token'],
+  ['prometheus-login', 'aws'],
+])('writes `prometheus` beside `%s` in the workflow, and not into the config file', (name, value) => {
+  const { config, step } = generateInitFiles({ prometheus: 'https://metrics.example', [name]: value });
+
+  expect(config).not.toHaveProperty('prometheus');
+  expect(step.with).toMatchObject({ prometheus: 'https://metrics.example' });
+});
