@@ -256,6 +256,23 @@ describe('leftovers', () => {
   });
 });
 
+describe('data', () => {
+  const claim = (seconds: number, metadata: object): ObjectVersion =>
+    store(seconds, 'PersistentVolumeClaim', 'uploads', {}, { uid: 'first', ...metadata });
+
+  test.each([
+    ['changed', claim(20, { labels: { team: 'shop' } }), '', []],
+    ['deleted', { ...claim(20, {}), isDeleted: true }, '', ['data']],
+    ['being deleted', claim(20, { deletionTimestamp: toIso(20) }), '', ['data']],
+    ['replaced', claim(20, { uid: 'second' }), 'PersistentVolumeClaim/uploads', ['data']],
+    ['replaced', claim(20, { uid: 'second' }), 'delete:PersistentVolumeClaim/uploads', []],
+  ])('a claim is %s, case %#', (_, version, allow, checks) => {
+    const runs = [buildRun('promoted', { inputs: { allow } })];
+
+    expect(listFailedChecks({ runs, objects: [claim(0, {}), version, deploy(50, 'web', 'v2')] })).toEqual(checks);
+  });
+});
+
 describe('secrets', () => {
   const runs = [buildRun('rolled-back')];
   const text = withPlantedSecret('exiting');

@@ -1,5 +1,6 @@
 // The audit with which every test of a whole release ends. test/README.md describes it.
 import { checkCounts } from './counts.ts';
+import { checkData } from './data.ts';
 import { checkLeftovers } from './leftovers.ts';
 import type { RecordedRun, WorldRecord } from './record.ts';
 import { checkSecrets } from './secrets.ts';
@@ -18,6 +19,7 @@ const CHECKS = {
   counts: checkEachRun(checkCounts),
   thresholds: checkEachRun(checkThresholds),
   leftovers: checkEachRun(checkLeftovers),
+  data: checkEachRun(checkData),
   secrets: checkSecrets,
 } as const;
 

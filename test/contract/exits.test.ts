@@ -131,6 +131,7 @@ type IdentifierField =
   | ('state' | 'statusLabel' | 'step' | 'targetPort' | 'template' | 'templateHash' | 'terminationReasons')
   | ('trigger' | 'uid' | 'undoneDigest' | 'unit' | 'url' | 'value' | 'version' | 'watchdogRbacYaml' | 'where')
   | ('workflow' | 'writtenPaths' | 'busiestRoutes' | 'listedRoutes' | 'location' | 'memoryLimit')
+  | 'unusedAllowEntry'
   | ('avoidedNode' | 'node' | 'nodeName' | 'ignoredPaths' | 'newDeployments' | 'untestedServices' | 'grpcStatusLabel');
 
 // The compiler checks this test. If it names a field, add that field to `TEXT_FIELDS` or to `IdentifierField`.

@@ -181,7 +181,8 @@ export const createMockHelm = (
       applyReleaseObject(cluster, hook);
     }
     const deployed = history.findLast(({ status }) => status === 'deployed');
-    if ((await deploy(rendered, deployed)).status === 'deployed') return { stdout: '' };
+    // Without a deployed revision, Helm compares the chart with the failed one (`prepareUpgrade` in upgrade.go).
+    if ((await deploy(rendered, deployed ?? history.at(-1))).status === 'deployed') return { stdout: '' };
     if (args.includes('--atomic') && deployed !== undefined) await rollback(deployed);
     return { error: `UPGRADE FAILED: ${helm.failure}` };
   };

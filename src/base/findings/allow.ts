@@ -1,6 +1,7 @@
 // Applies the `allow` input. It accepts rule ids, and the values that error messages suggest, such as
 // `NetworkPolicy/deny-all` or `drift`.
 
+import type { ObjectRef } from '../kube/refs.ts';
 import { RULE_CATALOG } from './catalog/index.ts';
 import { createFinding, type Finding, withMoreAdvice } from './finding.ts';
 import { METRIC_ALLOWANCES } from './metric-allowances.ts';
@@ -12,14 +13,24 @@ const findAllowEntry = (name: string | undefined, allow: readonly string[]): str
 export const isListedInAllowInput = (name: string | undefined, allow: readonly string[]): boolean =>
   findAllowEntry(name, allow) !== undefined;
 
+const DELETION_PREFIX = 'delete:';
+
+/** Returns the `allow` entry that lets a release delete an object with its data. It permits nothing else. */
+export const toDeletionAllowEntry = ({ kind, name }: Pick<ObjectRef, 'kind' | 'name'>): string =>
+  `${DELETION_PREFIX}${kind}/${name}`;
+
+export const isDeletionAllowEntry = (entry: string): boolean => entry.toLowerCase().startsWith(DELETION_PREFIX);
+
 /**
  * Downgrades the errors listed in `allow` to warnings, and notes that in their message. An error without an `allow`
- * value cannot be downgraded, even by its rule id.
+ * value cannot be downgraded, even by its rule id. A deletion cannot be undone, so only its own entry permits it.
  */
 export const downgradeAllowedErrors = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
   findings.map((candidate) => {
     if (candidate.severity !== 'error' || candidate.allow === undefined) return candidate;
-    const allowedBy = findAllowEntry(candidate.allow, allow) ?? findAllowEntry(candidate.rule, allow);
+    const isDeletion = isDeletionAllowEntry(candidate.allow);
+    const allowedBy =
+      findAllowEntry(candidate.allow, allow) ?? (isDeletion ? undefined : findAllowEntry(candidate.rule, allow));
     if (allowedBy !== undefined)
       return {
         ...candidate,
@@ -27,7 +38,8 @@ export const downgradeAllowedErrors = (findings: readonly Finding[], allow: read
         allowedBy,
         message: `${withoutFullStop(candidate.message)} (allowed by \`allow: ${allowedBy}\`).`,
       };
-    return withMoreAdvice(candidate, `To continue with a warning, set \`allow: ${candidate.allow}\`.`);
+    const purpose = isDeletion ? 'To delete it with its data' : 'To continue with a warning';
+    return withMoreAdvice(candidate, `${purpose}, set \`allow: ${candidate.allow}\`.`);
   });
 
 /**
@@ -60,6 +72,7 @@ export const checkUnusedAllowEntries = (findings: readonly Finding[], allow: rea
       createFinding('allow-unused', {
         where: 'allow',
         message: `\`${entry}\` does not match any finding in this run.`,
+        unusedAllowEntry: entry,
       }),
     );
 };

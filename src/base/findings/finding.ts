@@ -64,6 +64,8 @@ export interface Finding {
   readonly allow?: string;
   /** The entry of the `allow` input that downgraded this error to a warning. */
   readonly allowedBy?: string;
+  /** The entry of the `allow` input that this finding reports as unused. */
+  readonly unusedAllowEntry?: string;
   /** Set on a warning if the rollout is expected to be rolled back even when the new version is healthy. */
   readonly failsHealthyRelease?: true;
   /**

@@ -245,6 +245,8 @@ export const wholeReleaseSchema = z.object({
       rollbackTo: countSchema.exactOptional(),
       /** In a rollback, the objects that Helm would delete, and that are marked to be kept while it runs. */
       keptObjects: z.array(releasedRefSchema).exactOptional(),
+      /** The objects with data that `allow` lets the upgrade delete. Any other such object is kept. */
+      allowedDeletions: z.array(releasedRefSchema).exactOptional(),
       /** In a rollback, the digest of the release whose rollback record corrects the revision in `rollbackTo`. */
       undoneDigest: textSchema.exactOptional(),
       /**
@@ -265,7 +267,7 @@ export const wholeReleaseSchema = z.object({
       /**
        * True if a hook of the chart may hold data, such as a volume, that deleting it would destroy. With `--atomic`,
        * the deployed revision's rollback hooks count too. Helm then gets `--no-hooks`, and the action runs the hooks
-       * itself. Unset for a first install.
+       * itself. In a first install, it is only set if such a hook's object already exists.
        */
       hasHookWithData: flagSchema,
       /** The chart's hook Jobs, whether Helm or the action runs them. */

@@ -8,8 +8,8 @@ import { splitOnCommasAndLines, type TextPart } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 
 // Matches an entry of `allow`, which is either a word such as `drift`, or a kind and object name such as
-// `NetworkPolicy/deny-all`.
-const ALLOW_ENTRY = /^[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
+// `NetworkPolicy/deny-all`. With `delete:` in front, it permits the deletion of that object.
+const ALLOW_ENTRY = /^(?:delete:(?=.*\/))?[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
 
 /** The short names of policy kinds, as listed by `kubectl api-resources`. */
 const KIND_SHORT_NAMES: Readonly<Record<string, string>> = {

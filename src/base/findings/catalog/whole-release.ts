@@ -105,6 +105,10 @@ export const WHOLE_RELEASE_CATALOG = {
     'release-incomplete',
     'A release without a canary left something in place, such as new objects after a failed migration. The message says what, and how to remove it.',
   ),
+  'release-deletes-data': defineErrorRule(
+    'invalid-config',
+    'The release would delete a PersistentVolumeClaim, or an object that takes data with it. Keep the object, or name it in `allow`, as in `delete:PersistentVolumeClaim/uploads`. This rule id does not permit a deletion.',
+  ),
   'prune-keeps-object': defineWarningRule(
     'invalid-config',
     '`prune` keeps an object that the files no longer have, because it may hold data or kubectl would not prune its kind. Delete it by hand if it is no longer needed.',

@@ -40,6 +40,14 @@ export const parseHelmRevision = (entry: UnknownRecord): HelmRevision => {
 export const isRevisionPending = (revision: Pick<HelmRevision, 'status'> | undefined): boolean =>
   revision?.status.startsWith('pending') === true;
 
+/**
+ * Finds the revision that `helm upgrade` compares the chart with, and whose other objects it deletes. If none is
+ * deployed, as after a failed install, that is the latest one (`prepareUpgrade` in Helm's pkg/action/upgrade.go).
+ */
+export const findReplacedRevision = (history: readonly HelmRevision[]): HelmRevision | undefined =>
+  history.findLast(({ status }) => status === 'deployed') ??
+  history.slice(-1).find(({ status }) => status === 'failed' || status === 'superseded');
+
 /** Follows a chain of rollbacks to the install or upgrade that produced a revision's content. */
 const findOrigin = (history: readonly HelmRevision[], number: number): number => {
   const restores = history.find((revision) => revision.number === number)?.restoredRevision ?? null;

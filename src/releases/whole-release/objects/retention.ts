@@ -11,7 +11,7 @@ import {
   isRollingWorkloadKind,
   serviceSelectsWorkload,
 } from '../../../base/kube/workloads.ts';
-import { asArray, asRecord, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
+import { asArray, asCount, asRecord, asRecordArray, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { networkPolicySelectsPods } from '../../../core/workloads/policies.ts';
 import { refersToObject } from './references.ts';
 import { getReplicaCount } from './replicas.ts';
@@ -82,6 +82,22 @@ export const isStatefulSetThatDeletesItsPvcs = ({ kind, spec }: KubeObject): boo
   kind === 'StatefulSet' &&
   asRecord(asRecord(spec)['persistentVolumeClaimRetentionPolicy'])['whenDeleted'] === 'Delete' &&
   asArray(asRecord(spec)['volumeClaimTemplates']).length > 0;
+
+const listOrdinals = (statefulSet: KubeObject): readonly number[] => {
+  const start = asCount(asRecord(asRecord(statefulSet['spec'])['ordinals'])['start']) ?? 0;
+  return Array.from({ length: getReplicaCount(statefulSet) }, (_, index) => start + index);
+};
+
+/** Lists the claims that Kubernetes deletes if an update removes pods from a StatefulSet with `whenScaled: Delete`. */
+export const listClaimsDeletedByScaleDown = (live: KubeObject, updated: KubeObject): readonly string[] => {
+  const { whenScaled } = asRecord(asRecord(updated['spec'])['persistentVolumeClaimRetentionPolicy']);
+  if (live.kind !== 'StatefulSet' || whenScaled !== 'Delete') return [];
+  const remainingOrdinals = new Set(listOrdinals(updated));
+  const removedOrdinals = listOrdinals(live).filter((ordinal) => !remainingOrdinals.has(ordinal));
+  return asRecordArray(asRecord(live['spec'])['volumeClaimTemplates']).flatMap(({ metadata }) =>
+    removedOrdinals.map((ordinal) => `${asRecord(metadata)['name']}-${live.metadata.name}-${ordinal}`),
+  );
+};
 
 export const hasActiveJobs = ({ kind, status }: KubeObject): boolean =>
   kind === 'CronJob' && asArray(asRecord(status)['active']).length > 0;

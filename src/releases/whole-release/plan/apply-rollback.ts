@@ -19,8 +19,8 @@ import type { LaterEdit } from '../objects/undo.ts';
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { listCreatedRefs, readUndoneWrites, type UndoneRelease } from '../rollback/undone-release.ts';
 import { computeReleaseDigest, type ResultOrFindings } from '../source/manifests.ts';
-import { isClaimOperatorResource } from '../tasks/delete.ts';
 import { formatObjectNames } from '../tasks/early-objects.ts';
+import { isClaimOperatorResource } from '../tasks/owned-claims.ts';
 import { isSameKubeObject } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import {
@@ -147,7 +147,7 @@ const sortUndoneObjects = async (
       lostServices.some((service) => refersToObject(restored, service));
     if (isUnknown(undone) || routesToLostService) sorted.unrestorableObjects.push(undone);
     else if (restored === null) continue;
-    else if (live !== null && (await isClaimOperatorResource(wholeRelease, live))) sorted.keptForData.push(ref);
+    else if (live !== null && (await isClaimOperatorResource(wholeRelease.cluster, live))) sorted.keptForData.push(ref);
     else {
       const preserved = withDataPreserved(restored, live);
       sorted.restoredObjects.push(preserved);

@@ -129,11 +129,13 @@ const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'm
 
 export const withoutTemplateOnlyFindings = (
   findings: readonly Finding[],
-  { plan }: WholeReleasePlan,
+  { plan, warnings }: WholeReleasePlan,
 ): readonly Finding[] =>
-  findings.filter(
-    ({ rule }) => !TEMPLATE_ONLY_RULES.includes(rule) || (rule === 'helm-managed' && plan.via !== 'helm'),
-  );
+  findings.filter(({ rule, unusedAllowEntry }) => {
+    // A canary's pre-flight does not see the findings about the release's other objects.
+    if (unusedAllowEntry !== undefined) return !warnings.some(({ allowedBy }) => allowedBy === unusedAllowEntry);
+    return !TEMPLATE_ONLY_RULES.includes(rule) || (rule === 'helm-managed' && plan.via !== 'helm');
+  });
 
 const buildMemberWholeReleasePlan = (
   releasePlan: WholeReleasePlan,

@@ -13,7 +13,7 @@ import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
 import { type ApplyCandidate, buildFieldConflictFinding, findApplyConflicts } from '../helm/conflicts.ts';
 import { readFailedUpgradeObjects, withoutFailedUpgradeFields } from '../helm/failed-upgrades.ts';
 import { parseRenderedDocument, withLiveSecretValues } from '../helm/generated.ts';
-import { type HelmRevision, hasOriginOfAny, isRevisionPending } from '../helm/history.ts';
+import { findReplacedRevision, type HelmRevision, hasOriginOfAny, isRevisionPending } from '../helm/history.ts';
 import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
 import { formatUnblockReleaseAdvice } from '../helm/recover.ts';
 import type { HelmRelease } from '../helm/release.ts';
@@ -23,6 +23,7 @@ import { parseReleaseRecord } from '../objects/record.ts';
 import { hasKeepResourcePolicy, isHookRetainedOnRollback } from '../objects/retention.ts';
 import { listConfigHooks, type ResultOrFindings, withHooksAsMigrations } from '../source/manifests.ts';
 import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
+import { checkUpgradeKeepsData } from './data-loss.ts';
 import { type HelmRollbackSource, loadHelmRollback } from './helm-rollback.ts';
 import { listChartHookJobs } from './jobs.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
@@ -110,6 +111,10 @@ export const readDesiredHelmRelease = async (
     installedNumber === undefined ? ok(null) : await wholeRelease.readRevision(helm, installedNumber);
   if (!currentRevision.ok) return currentRevision;
   const installedObjects = currentRevision.value?.objects ?? [];
+  const replacedNumber = installedNumber ?? findReplacedRevision(history.value)?.number;
+  const replacedRevision =
+    replacedNumber === undefined ? ok(null) : await wholeRelease.readRevision(helm, replacedNumber);
+  if (!replacedRevision.ok) return replacedRevision;
   const failedRevisions = history.value
     .filter(
       ({ number, status }) => rollback === undefined && status === 'failed' && number > (installedNumber ?? number),
@@ -158,6 +163,7 @@ export const readDesiredHelmRelease = async (
       ...(chart !== undefined && chart.generated.length > 0 && { generatesValues: true }),
     },
     installedObjects,
+    replacedObjects: replacedRevision.value?.objects ?? [],
     failedUpgradeObjects: failedObjects.value,
     wasServerSide: currentRevision.value?.release.isServerSide === true,
     mustRun: !isUnchanged,
@@ -175,7 +181,7 @@ export const readDesiredHelmRelease = async (
 export const planHelmDeletions = async (
   planning: PlanningContext,
   {
-    installedObjects = [],
+    replacedObjects = [],
     failedUpgradeObjects = [],
     undoneRevisionHooks = [],
     objects,
@@ -187,22 +193,30 @@ export const planHelmDeletions = async (
 ): Promise<ResultOrFindings<Deletions>> => {
   const { wholeRelease, namespace, signal } = planning;
   const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
-  const refs = [...undoneRevisionHooks, ...installedObjects]
+  const refs = [...undoneRevisionHooks, ...replacedObjects]
     .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
   if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects, report);
-  const deleted = await mapInBatches(refs, async (ref) => {
-    const live = await wholeRelease.cluster.read(ref, signal);
-    return live.kind === 'missing' || (live.kind === 'ok' && hasKeepResourcePolicy(live.value)) ? [] : [ref];
-  });
+  const reads = await mapInBatches(refs, async (ref) => ({ ref, live: await wholeRelease.cluster.read(ref, signal) }));
+  const deleted = reads.filter(
+    ({ live }) => live.kind !== 'missing' && !(live.kind === 'ok' && hasKeepResourcePolicy(live.value)),
+  );
+  // An object that cannot be read is not checked here. If it holds data, it is kept while Helm runs.
+  const deletedObjects = deleted.flatMap(({ ref, live }) => (live.kind === 'ok' ? [{ ref, live: live.value }] : []));
+  const allowedDeletions = await checkUpgradeKeepsData(planning, deletedObjects, report);
+  if (!allowedDeletions.ok) return allowedDeletions;
   const leftovers = failedUpgradeObjects
     .filter(
-      (object) => ![...desiredObjects, ...installedObjects].some((other) => isSameKubeObject(namespace, object, other)),
+      (object) => ![...desiredObjects, ...replacedObjects].some((other) => isSameKubeObject(namespace, object, other)),
     )
     .flatMap((object) => locate(object) ?? []);
   const distinctLeftovers = [...new Map(leftovers.map((ref) => [toRefKey(ref), ref])).values()];
   const removal = await planRollbackDeletions(planning, distinctLeftovers, desiredObjects, report);
-  return removal.ok ? ok({ deleted: [...deleted.flat(), ...removal.value.deleted] }) : removal;
+  if (!removal.ok) return removal;
+  return ok({
+    deleted: [...deleted.map(({ ref }) => ref), ...removal.value.deleted],
+    allowedDeletions: allowedDeletions.value,
+  });
 };
 
 export const checkServerSideApplyConflicts = async (

@@ -102,7 +102,7 @@ export const compareReleaseObjectsWithCluster = async (
   const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
   const locate = await createObjectRefResolver(planning, [
     ...releaseObjects,
-    ...(desiredRelease.installedObjects ?? []),
+    ...(desiredRelease.replacedObjects ?? []),
     ...(desiredRelease.failedUpgradeObjects ?? []),
     ...(desiredRelease.configHooks ?? []),
     ...(desiredRelease.undoneRevisionHooks ?? []),

@@ -15,7 +15,7 @@ import type { ObjectRef, ResourceKind } from '../../../base/kube/refs.ts';
 import { FOLLOWER_KINDS, isJobKind } from '../../../base/kube/workloads.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { mayOwnVolumeClaims } from '../objects/retention.ts';
-import { VOLUME_CLAIM } from '../tasks/delete.ts';
+import { VOLUME_CLAIM } from '../tasks/owned-claims.ts';
 import { buildObjectPermission, createObjectRefResolver, type PlannedObject } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { listKindsSearchedByPrune, PRUNED_KINDS } from './prune.ts';
@@ -196,7 +196,7 @@ export const listPermissionsForPlannedChanges = (
       );
   }
   if (desiredRelease.via === 'apply') permissions.push(ROLLBACK_RECORD_PERMISSION);
-  if ((desiredRelease.via === 'apply' && deleted.length > 0) || migrations.some(({ ref }) => mayOwnVolumeClaims(ref)))
+  if (deleted.length > 0 || migrations.some(({ ref }) => mayOwnVolumeClaims(ref)))
     permissions.push(LIST_CLAIMS_PERMISSION);
   return [...permissions, ...listHelmPermissions(planning, desiredRelease, refs)];
 };

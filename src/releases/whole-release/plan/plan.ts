@@ -12,10 +12,12 @@ import { MAX_OBJECT_CHANGES, type ObjectChange, type PlannedWholeRelease } from 
 import { ok, problem } from '../../../base/util/units.ts';
 import { KUBECTL_APPLY_MANAGER, listApplyManagers } from '../objects/managed-fields.ts';
 import { isFirstReleaseDue, listRollbackRecordNames, readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
+import { isHookProtectedFromDeletion } from '../objects/retention.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source/manifests.ts';
 import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
 import { checkAutoscaledReplicas } from './autoscaled.ts';
 import { type ClusterComparison, compareReleaseObjectsWithCluster } from './cluster-comparison.ts';
+import { checkWritesKeepData } from './data-loss.ts';
 import { loadDesiredRelease } from './desired-release.ts';
 import { checkHooksReplacingStableConfig, checkJobSchedule, withTestedHooksDeferred } from './jobs.ts';
 import { planMovingTags } from './moving-tags.ts';
@@ -108,6 +110,21 @@ const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext, report:
   report('rollback-incomplete', { ...aboutSkippedAction(`undo the migration ${migrations.join(', ')}`), advice });
 };
 
+type HelmPlan = NonNullable<PlannedWholeRelease['helm']>;
+
+const withDataProtection = (helm: HelmPlan, { deletions, persistentHooks }: ClusterComparison): HelmPlan => {
+  const { keptObjects = [], allowedDeletions = [] } = deletions;
+  // `helm uninstall` leaves a chart's hooks, and the next install would delete them to create them again.
+  const replacesHookWithData =
+    helm.revision === 0 && persistentHooks.some(({ live }) => live !== null && isHookProtectedFromDeletion(live));
+  return {
+    ...helm,
+    ...(keptObjects.length > 0 && { keptObjects }),
+    ...(allowedDeletions.length > 0 && { allowedDeletions }),
+    ...(replacesHookWithData && { hasHookWithData: true }),
+  };
+};
+
 const NO_OTHER_DEPLOYMENTS: OtherDeployments = { untested: [], untestedServices: [], staleReaders: [] };
 
 const buildReleasePlanFromClusterDiff = (
@@ -136,6 +153,7 @@ const buildReleasePlanFromClusterDiff = (
     checkFieldsOfOtherApplyManagers(items, report);
   if (via === 'apply' && undoneDigest === undefined) checkRenderedSecrets(items, report);
   checkRollbackKeepsMigrations(planning, report);
+  checkWritesKeepData(planning, desiredRelease, items, report);
   const others =
     via === 'followers' || isFirst
       ? NO_OTHER_DEPLOYMENTS
@@ -149,7 +167,7 @@ const buildReleasePlanFromClusterDiff = (
     )
     .map(({ ref }) => ref.name);
   const extendedObjects = listExtensions(items, changes);
-  const { keptConfig = [], keptObjects = [] } = deletions;
+  const { keptConfig = [] } = deletions;
   const staleRollbackRecords = [...new Set(namedDeployments.flatMap(({ live }) => listRollbackRecordNames(live)))];
   const record = readReleaseRecord(stable);
   const changesNoObject =
@@ -165,7 +183,7 @@ const buildReleasePlanFromClusterDiff = (
     migrations,
     configCopies,
     ...(undoneDigest !== undefined && { undoneDigest }),
-    ...(helm !== undefined && { helm: { ...helm, ...(keptObjects.length > 0 && { keptObjects: keptObjects }) } }),
+    ...(helm !== undefined && { helm: withDataProtection(helm, comparison) }),
     ...(isFirst && { isFirst }),
     ...(endsAtVerdict(spec) && { isDeployedByOtherTool: true }),
     ...(runsOnlyJobs && { runsOnlyJobs }),

@@ -28,8 +28,10 @@ export interface DesiredRelease
     Pick<PlannedWholeRelease, 'via' | 'undoneDigest' | 'haltMessage' | 'helm' | 'isFirst'> {
   /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
-  /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
+  /** The objects of the current Helm revision. */
   readonly installedObjects?: readonly KubeObject[];
+  /** Helm deletes those of these objects that the new revision lacks. They are the installed ones, or a failed install's. */
+  readonly replacedObjects?: readonly KubeObject[];
   /** The objects of the Helm upgrades that have failed since the current revision. */
   readonly failedUpgradeObjects?: readonly KubeObject[];
   /** In a rollback without Helm, the objects that the undone release created. */

@@ -28,6 +28,8 @@ export interface Deletions {
   readonly deleted: readonly ObjectRef[];
   /** In a rollback, the new objects that stay. */
   readonly keptObjects?: readonly ObjectRef[];
+  /** In a Helm upgrade, those of the deleted objects that take data with them, and that `allow` names. */
+  readonly allowedDeletions?: readonly ObjectRef[];
   readonly keptConfig?: readonly ConfigName[];
 }
 

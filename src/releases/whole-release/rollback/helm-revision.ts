@@ -18,8 +18,8 @@ import { correctManifestFields, type LaterEdit } from '../objects/undo.ts';
 import { createObjectRefResolver, formatObjectName, isSameKubeObject, withNameAndNamespace } from '../plan/compare.ts';
 import type { WholeRelease } from '../run/session.ts';
 import { concatResultLists, type ResultOrFindings } from '../source/manifests.ts';
-import { isClaimOperatorResource } from '../tasks/delete.ts';
 import { predictStoredObject } from '../tasks/dry-run.ts';
+import { isClaimOperatorResource } from '../tasks/owned-claims.ts';
 import {
   listEntriesOfObject,
   restoreReplacedObject,
@@ -75,7 +75,7 @@ const correctManifest = async (
   let wanted = (isRecorded ? restoreReplacedObject(entries, live, (edit) => edits.push(edit)) : null) ?? helmResult;
   onLaterEdits?.(ref, edits);
   wanted = withDataPreserved(wanted, live);
-  if (live !== null && !isSameContent(wanted, live) && (await isClaimOperatorResource(wholeRelease, live)))
+  if (live !== null && !isSameContent(wanted, live) && (await isClaimOperatorResource(wholeRelease.cluster, live)))
     wanted = { ...wanted, spec: live['spec'] };
   if (isSameContent(wanted, helmResult)) return manifest;
 

@@ -130,16 +130,24 @@ export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }
     }),
 });
 
-/** Formats one `kubectl delete` command for each namespace. The name of a Role can contain any character. */
-export const formatDeleteCommands = (refs: readonly ObjectRef[]): Snippet => {
+/** Formats one kubectl command for each namespace. The name of a Role can contain any character. */
+export const formatKubectlCommands = (
+  verb: string,
+  refs: readonly ObjectRef[],
+  ...args: readonly string[]
+): Snippet => {
   const formatKubectlResource = (ref: ObjectRef): string =>
     quoteShellWord(`${[ref.kind.toLowerCase(), getApiGroup(ref)].filter(Boolean).join('.')}/${ref.name}`);
   const commands = [...Map.groupBy(refs.slice(0, MAX_OBJECTS_IN_COMMAND), ({ namespace }) => namespace)].map(
-    ([namespace, group]) =>
-      `kubectl delete ${namespace === '' ? '' : `--namespace ${namespace} `}${group.map(formatKubectlResource).join(' ')}`,
+    ([namespace, group]) => {
+      const flags = namespace === '' ? [] : ['--namespace', namespace];
+      return ['kubectl', verb, ...flags, ...group.map(formatKubectlResource), ...args].join(' ');
+    },
   );
   return toShellSnippet(...commands);
 };
+
+export const formatDeleteCommands = (refs: readonly ObjectRef[]): Snippet => formatKubectlCommands('delete', refs);
 
 export const formatObjectNames = (refs: readonly Pick<ObjectRef, 'kind' | 'name'>[]): string => {
   const names = refs.slice(0, MAX_LISTED_NAMES).map(({ kind, name }) => `${kind} ${name}`);

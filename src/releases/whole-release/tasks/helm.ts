@@ -24,9 +24,10 @@ import { listManifestObjects, type ReleaseSource } from '../source/manifests.ts'
 import { formatObjectNames } from './early-objects.ts';
 import { removeFailedUpgradeFields } from './failed-upgrades.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
-import { annotateStableAndRunHelm, loadRevisionContent, rollBackHelmRelease } from './helm-rollback.ts';
+import { annotateStableAndRunHelm, rollBackHelmRelease } from './helm-rollback.ts';
+import { runUpgradeWithDataKept } from './helm-upgrade-data.ts';
 import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
-import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
+import type { LiveObject } from './keep.ts';
 import { describeBlockedPod } from './readiness.ts';
 import { findHelmClientForPlannedRelease, loadReleaseSource } from './release-files.ts';
 import { createTaskFailure, TASK_DONE, type Task, type TaskInput, type TaskResult } from './result.ts';
@@ -164,17 +165,7 @@ const upgradeHelmRelease = async (
       const rendering = await renderChartWithKeptValues(context, helm, source.value, autoscaled.value);
       return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
     });
-  if (!helm.command.hasFlag(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
-
-  // Existing objects that this upgrade adopts get a temporary `keep` resource policy. If the upgrade fails, Helm's
-  // automatic rollback would otherwise delete them, along with any data that the canary wrote to them.
-  const lastLive = history.findLast(({ wasLive }) => wasLive);
-  const installed = await loadRevisionContent(context, helm, lastLive?.number);
-  if (!installed.ok) return installed.problem;
-  const adoptedObjects = await readLiveObjectsExcept(context, objects, installed.value.objects);
-  if (!adoptedObjects.ok) return adoptedObjects.problem;
-  const adoptedRefs = adoptedObjects.value.map(({ ref }) => ref);
-  return runWithTemporaryKeepPolicy(context, adoptedRefs, invokeHelmUpgrade);
+  return runUpgradeWithDataKept(context, helm, history, objects, invokeHelmUpgrade);
 };
 
 /** Runs the planned `helm upgrade` or `helm rollback`, unless an earlier run of this rollout has completed it. */

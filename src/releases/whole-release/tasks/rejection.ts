@@ -24,11 +24,12 @@ import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/reco
 import { listEntriesOfObject, restoreReplacedObject } from '../rollback/replaced.ts';
 import { readHookDeleteResults } from '../source/annotated-jobs.ts';
 import { findCreatedObjectsToKeep } from './created-objects.ts';
-import { deleteObjectIfSafe, isClaimOperatorResource } from './delete.ts';
+import { deleteObjectIfSafe } from './delete.ts';
 import { formatDeleteCommands, formatObjectNames } from './early-objects.ts';
 import { buildKeepExtensionTask } from './extensions.ts';
 import { listEarlyHooks, withoutHookMarks } from './hooks.ts';
 import type { LiveObject } from './keep.ts';
+import { isClaimOperatorResource } from './owned-claims.ts';
 import { TASK_DONE, type Task, type TaskInput, type TaskResult, toTaskError } from './result.ts';
 import { buildTaskKey, readLiveObject, type TaskContext, writeWithRetry } from './task.ts';
 
@@ -111,7 +112,7 @@ const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
         if (entries.length === 0) return reportStillChanged(ref, 'Its earlier content was not recorded');
         if (mayBeNeeded.value) return reportStillChanged(ref, MAY_BE_NEEDED);
         const next = withDataPreserved(restored, live);
-        if (next !== restored || (await isClaimOperatorResource(context.wholeRelease, live)))
+        if (next !== restored || (await isClaimOperatorResource(context.wholeRelease.cluster, live)))
           return reportStillChanged(ref, 'It may hold data');
         return buildMergePatchRequest(ref, live, withoutHookMarks(next));
       },

@@ -4,6 +4,7 @@ import type { SuiteContext } from '../../harness/shop.ts';
 import type { E2eSuite } from '../../harness/suite.ts';
 import { type HelmCase, type HelmMajor, openHelmApp } from './app.ts';
 import { DATA_SAFETY_CASES } from './data.ts';
+import { DELETED_CLAIM_CASES } from './deleted-claims.ts';
 import { FAILED_UPGRADE_CASE } from './failed-upgrade.ts';
 import { HELM_PLAN_CASES } from './plans.ts';
 import { SECRET_LEAK_CASES } from './secrets.ts';
@@ -13,6 +14,7 @@ import { TWIN_CASES } from './twin/index.ts';
 const HELM_CASES: readonly HelmCase[] = [
   ...TWIN_CASES,
   ...DATA_SAFETY_CASES,
+  ...DELETED_CLAIM_CASES,
   ...TEAM_HELM_CASES,
   FAILED_UPGRADE_CASE,
   ...HELM_PLAN_CASES,

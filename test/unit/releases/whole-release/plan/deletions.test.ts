@@ -111,16 +111,16 @@ const KEPT = object('ConfigMap/kept', {}, KEEP);
 const ROLLBACK = { helm: { rollbackTo: 1 } };
 
 test.each<[string, object, KubeObject[]]>([
-  ['deletes what the chart dropped', { installedObjects: [A, B], objects: [CLAIM, B] }, [A]],
-  ['deletes what moved to another namespace', { installedObjects: [A], objects: [object('ConfigMap/a/other')] }, [A]],
-  ['deletes what moved to another API group', { installedObjects: [A], objects: [{ ...A, apiVersion: 'x/v1' }] }, [A]],
-  ['keeps what only omits its namespace', { installedObjects: [A], objects: [object('ConfigMap/a/')] }, []],
-  ['keeps what became a hook', { installedObjects: [A], migrations: [{ object: A }] }, []],
-  ['skips what is marked `keep` or is gone', { installedObjects: [KEPT, object('Secret/gone')] }, []],
+  ['deletes what the chart dropped', { replacedObjects: [A, B], objects: [CLAIM, B] }, [A]],
+  ['deletes what moved to another namespace', { replacedObjects: [A], objects: [object('ConfigMap/a/other')] }, [A]],
+  ['deletes what moved to another API group', { replacedObjects: [A], objects: [{ ...A, apiVersion: 'x/v1' }] }, [A]],
+  ['keeps what only omits its namespace', { replacedObjects: [A], objects: [object('ConfigMap/a/')] }, []],
+  ['keeps what became a hook', { replacedObjects: [A], migrations: [{ object: A }] }, []],
+  ['skips what is marked `keep` or is gone', { replacedObjects: [KEPT, object('Secret/gone')] }, []],
   ['deletes a leftover of two failed upgrades once, but no data', { failedUpgradeObjects: [A, CLAIM, A] }, [A]],
   ['keeps a leftover that the chart still has', { failedUpgradeObjects: [A, B], objects: [B] }, [A]],
-  ['rolls back in reverse order, and keeps data', { ...ROLLBACK, installedObjects: [A, CLAIM, B] }, [B, A]],
-  ['keeps config in use in a rollback', { ...ROLLBACK, installedObjects: [A, B], objects: [reader('web', 'b')] }, [A]],
+  ['rolls back in reverse order, and keeps data', { ...ROLLBACK, replacedObjects: [A, CLAIM, B] }, [B, A]],
+  ['keeps config in use in a rollback', { ...ROLLBACK, replacedObjects: [A, B], objects: [reader('web', 'b')] }, [A]],
   ['deletes the hooks of an undone revision', { ...ROLLBACK, undoneRevisionHooks: [A] }, [A]],
 ])('a Helm release %s', async (_, fields, deleted) => {
   const { planning, report } = setUp([A, B, CLAIM, KEPT], {}, { routers: [] });
