@@ -83,6 +83,11 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
     createPausedRunCase({ ...TWO_STEP_INPUTS, metrics: '- preset: auto', until: '20' }),
   ],
   ['queries-paused-at-20', { rps: 100 }, createPausedRunCase({ ...TWO_STEP_INPUTS, metrics: QUERIES, until: '20' })],
+  [
+    'header-pattern-paused-at-20',
+    { rps: 100 },
+    createPausedRunCase({ ...TWO_STEP_INPUTS, preview: 'header x-user prefix qa-', until: '20' }),
+  ],
   ['until-promotion', { rps: 100 }, createPausedRunCase({ ...TWO_STEP_INPUTS, until: 'promotion' })],
   ['dead-while-promoting', { rps: 20, pace: { startDelayMs: 1_000 } }, createKilledRunCase({}, AWAITING_STABLE)],
   [

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Shop } from '../acceptance/harness/shop.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
@@ -41,7 +41,19 @@ export const takeReleasedSnapshot = ({ cluster }: Shop, release: string): Releas
 export const readReleasedSnapshot = (release: string, name: string): ReleasedSnapshot =>
   JSON.parse(readFileSync(join(import.meta.dirname, release, `${name}.json`), 'utf8')) as ReleasedSnapshot;
 
+/** Lists the snapshots of all releases, each with a name such as `1.2.0/paused-at-20`. Other files are left out. */
+export const listReleasedSnapshots = (): readonly (ReleasedSnapshot & { readonly name: string })[] =>
+  globSync('*/*.json', { cwd: import.meta.dirname })
+    .map((file) => {
+      const [release = '', name = ''] = file.replace(/\.json$/, '').split(/[\\/]/);
+      return { ...readReleasedSnapshot(release, name), name: `${release}/${name}` };
+    })
+    .filter((content) => 'takenAt' in content);
+
 const EPOCH_MS_PATTERN = /(?<![\w.])1[7-9]\d{11}(?![\w.])/g;
+
+export const shiftTimesToPresent = (text: string, takenAt: number): string =>
+  text.replaceAll(EPOCH_MS_PATTERN, (at) => String(Number(at) + Date.now() - takenAt));
 
 /**
  * Restores a snapshot into a new cluster, as if the released version had just left it there. Timestamps are shifted to
@@ -50,8 +62,7 @@ const EPOCH_MS_PATTERN = /(?<![\w.])1[7-9]\d{11}(?![\w.])/g;
 export const restoreReleasedSnapshot = async (shop: Shop, { objects, takenAt }: ReleasedSnapshot): Promise<void> => {
   const uids = new Map<string, string>();
   const rewriteTimesAndUids = (object: KubeObject): KubeObject => {
-    const offsetMs = Date.now() - takenAt;
-    const text = JSON.stringify(object).replaceAll(EPOCH_MS_PATTERN, (at) => String(Number(at) + offsetMs));
+    const text = shiftTimesToPresent(JSON.stringify(object), takenAt);
     return JSON.parse(
       [...uids].reduce((rest, [oldUid, newUid]) => rest.replaceAll(oldUid, newUid), text),
     ) as KubeObject;

@@ -45,7 +45,7 @@ const expectEndedOnImage = async (shop: Shop, image: string): Promise<void> => {
 
 const runSweep = (shop: Shop): Promise<ReleaseRun> => runCommandJob(shop, 'sweep', { deployment: '' });
 
-test.each(['8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3', '1.2.0'])(
+test.each(['8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3', '3782051f2', '1.2.0'])(
   'resumes and promotes a rollout with a preset that version %s paused',
   (version) =>
     inRestoredSnapshot(version, 'preset-paused-at-20', async (shop) => {
@@ -60,7 +60,7 @@ test.each(['8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3', '1.2.0'])(
     })(),
 );
 
-test.each(['7fd7f4e3', '1.2.0'])(
+test.each(['7fd7f4e3', '3782051f2', '1.2.0'])(
   'resumes and promotes a rollout with threshold queries that version %s paused',
   (version) =>
     inRestoredSnapshot(version, 'queries-paused-at-20', async (shop) => {
@@ -79,24 +79,41 @@ test.each(['7fd7f4e3', '1.2.0'])(
     })(),
 );
 
-test(
-  'the next run continues the trickle in which the runner of version 1.2.0 died',
-  inRestoredSnapshot('1.2.0', 'dead-in-trickle', async (shop) => {
-    const id = readSavedState(shop)?.plan.target.rolloutId;
-    const next = startShopRelease(shop, { weights: '20, 60' });
-    await next.waitForLogLine(HOLDING_TRICKLE);
-    await next.waitForLogLine(HOLDING_WEIGHT);
-    await runCommandJob(shop, 'promote');
-    const ended = await next.ended;
+test.each(['3782051f2', '1.2.0'])(
+  'the next run continues the trickle in which the runner of version %s died',
+  (version) =>
+    inRestoredSnapshot(version, 'dead-in-trickle', async (shop) => {
+      const id = readSavedState(shop)?.plan.target.rolloutId;
+      const next = startShopRelease(shop, { weights: '20, 60' });
+      await next.waitForLogLine(HOLDING_TRICKLE);
+      await next.waitForLogLine(HOLDING_WEIGHT);
+      await runCommandJob(shop, 'promote');
+      const ended = await next.ended;
 
-    expectStatus(ended, 'promoted', 'completed', 0);
-    expect(ended.result.rollout?.id).toBe(id);
-    await expectEndedOnImage(shop, GOOD_IMAGE);
-  }),
+      expectStatus(ended, 'promoted', 'completed', 0);
+      expect(ended.result.rollout?.id).toBe(id);
+      await expectEndedOnImage(shop, GOOD_IMAGE);
+    })(),
   DEAD_RUN_TIMEOUT_MS,
 );
 
-describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3', '1.2.0'])(
+test.each([
+  ['resume', 'promoted', GOOD_IMAGE],
+  ['abort', 'aborted', STABLE_IMAGE],
+])('`%s` ends a rollout with a header pattern that version 1.2.0 paused', (command, status, image) =>
+  inRestoredSnapshot('1.2.0', 'header-pattern-paused-at-20', async (shop) => {
+    await shop.ready('shop', 'preview-checkout');
+    const ended = await runCommandJob(shop, command);
+
+    expect(ended.outputs['status'], ended.stdout).toBe(status);
+    expect(JSON.stringify(shop.cluster.list('gateway.networking.k8s.io/v1', 'HTTPRoute', 'shop'))).not.toContain(
+      'x-user',
+    );
+    await expectEndedOnImage(shop, image);
+  })(),
+);
+
+describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e3', '3782051f2', '1.2.0'])(
   'a rollout that version %s left in progress',
   (version) => {
     const inSnapshot = (name: string, body: (shop: Shop) => Promise<void>) => inRestoredSnapshot(version, name, body);

@@ -35,7 +35,7 @@ const readVersions = (shop: Shop): readonly string[] => [
 
 /** These versions saved `previous` annotations for a rollback. Version 1.1.0 (7fd7f4e3) began to save a record. */
 const VERSIONS_WITHOUT_RECORD = ['bbafa646', 'db1b7385'];
-const VERSIONS_WITH_RECORD = ['7fd7f4e3', '1.2.0'];
+const VERSIONS_WITH_RECORD = ['7fd7f4e3', '3782051f2', '1.2.0'];
 const VERSIONS = [...VERSIONS_WITHOUT_RECORD, ...VERSIONS_WITH_RECORD];
 const VERSIONS_SINCE_1_0 = ['db1b7385', ...VERSIONS_WITH_RECORD];
 const ROLLBACK = { command: 'rollback', image: '' };
