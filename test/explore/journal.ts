@@ -11,10 +11,10 @@ const IGNORED_KINDS: readonly string[] = ['Pod', 'EndpointSlice', 'Event'];
 export interface SavedRolloutView {
   readonly phase: string;
   readonly stage: { readonly name: string };
-  readonly committedAt: number | null;
+  readonly promotion: { readonly committedAt: number | null };
   readonly plan: { readonly target: { readonly rolloutId: string } };
   /** The desired canary weight, in basis points. */
-  readonly traffic: { readonly wanted: { readonly canary: number } };
+  readonly traffic: { readonly desired: { readonly canary: number } };
 }
 
 const TRIGGER_PHASES: readonly string[] = [
@@ -39,7 +39,9 @@ export const parseSavedRolloutView = ({ name, object }: ObjectSnapshot): SavedRo
 
 const getTriggerPhase = (saved: SavedRolloutView | null): TriggerPhase | null => {
   if (saved === null || !TRIGGER_PHASES.includes(saved.phase)) return null;
-  return saved.phase === 'promoting' && saved.committedAt !== null ? 'committed' : (saved.phase as TriggerPhase);
+  return saved.phase === 'promoting' && saved.promotion.committedAt !== null
+    ? 'committed'
+    : (saved.phase as TriggerPhase);
 };
 
 export interface ObjectJournal {

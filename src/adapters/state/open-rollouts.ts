@@ -3,7 +3,8 @@ import { createListRef } from '../../base/kube/refs.ts';
 import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
 import type { OpenRollout } from '../../base/ports/state-store.ts';
-import { asRecord, asString, parseJson, type UnknownRecord } from '../../base/util/shape.ts';
+import { upgradeState } from '../../base/stored/upgrade/state.ts';
+import { asRecord, asString, parseJsonObject, type UnknownRecord } from '../../base/util/shape.ts';
 import { STATE_LABELS } from './lock.ts';
 
 const STATE_NAME_PREFIX = buildStateObjectName('');
@@ -68,7 +69,7 @@ const compareByNamespaceAndName = (a: OpenRollout, b: OpenRollout): number => {
 const toOpenRollout = (configMap: KubeObject, listedNamespace: string | null): OpenRollout | null => {
   const { name, namespace = listedNamespace ?? '' } = configMap.metadata;
   if (!name.startsWith(STATE_NAME_PREFIX) || !OBJECT_NAME_PATTERN.test(namespace)) return null;
-  const state = asRecord(parseJson(asString(asRecord(configMap['data'])['state']) ?? ''));
+  const state = upgradeState(parseJsonObject(asString(asRecord(configMap['data'])['state']) ?? ''));
   const savedName = readDeploymentNameFromState(state);
   // The Deployment name in the saved state is used only if it matches the ConfigMap's name. Otherwise one Deployment's
   // state could direct `sweep` to another Deployment.

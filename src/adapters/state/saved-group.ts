@@ -9,13 +9,14 @@ import { objectNameSchema } from '../../base/model/schema.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import { MAX_GROUP_SIZE } from '../../base/model/whole-release.ts';
 import type { LockHolder, SavedRollout } from '../../base/ports/state-store.ts';
-import { GROUP_STATE_VERSION } from '../../base/stored/rollout.ts';
-import { parseJson } from '../../base/util/shape.ts';
+import { STATE_VERSION } from '../../base/stored/rollout.ts';
+import { upgradeState } from '../../base/stored/upgrade/state.ts';
+import { parseJsonObject } from '../../base/util/shape.ts';
 import { combineMembers } from '../../core/rollout/run.ts';
 import { deserialiseRollout, MAX_STATE_BYTES, type StateBounds, serialiseRollout } from './saved-rollout.ts';
 
 const groupStateSchema = z.object({
-  schemaVersion: z.literal(GROUP_STATE_VERSION),
+  schemaVersion: z.literal(STATE_VERSION),
   /** The Deployment whose ConfigMap this is. */
   deployment: objectNameSchema,
   /** The Deployment whose ConfigMap has the state. Set in the ConfigMaps of all other Deployments of the release. */
@@ -25,7 +26,7 @@ const groupStateSchema = z.object({
 });
 
 export const serialiseReservation = (deployment: string, owner: string): string =>
-  JSON.stringify({ schemaVersion: GROUP_STATE_VERSION, deployment, owner });
+  JSON.stringify({ schemaVersion: STATE_VERSION, deployment, owner });
 
 export const serialiseState = (rollout: Rollout, holder: LockHolder): string => {
   const { members, record } = rollout;
@@ -34,7 +35,7 @@ export const serialiseState = (rollout: Rollout, holder: LockHolder): string => 
     serialiseRollout(updateRollout(member, { record: pickNotifierState(record) }), holder),
   );
   return JSON.stringify({
-    schemaVersion: GROUP_STATE_VERSION,
+    schemaVersion: STATE_VERSION,
     deployment: getStateOwner(rollout.plan.target),
     members: gzipSync(lines.join('\n'), { level: 1 }).toString('base64'),
   });
@@ -51,7 +52,7 @@ const decompressLines = (text: string): readonly string[] => {
 
 /** Parses the state of a rollout or of a group. Each member is validated like a rollout of one Deployment. */
 export const deserialiseState = (text: string | undefined, bounds: StateBounds): SavedRollout => {
-  const { data } = groupStateSchema.safeParse(parseJson(text ?? ''));
+  const { data } = groupStateSchema.safeParse(upgradeState(parseJsonObject(text ?? '')));
   if (data === undefined) return deserialiseRollout(text, bounds);
   if (data.owner !== undefined) return { kind: 'reserved', owner: data.owner };
   const members: Rollout[] = [];

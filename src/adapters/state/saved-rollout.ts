@@ -7,7 +7,7 @@ import type { MetricState } from '../../base/model/metric.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { SavedRollout } from '../../base/ports/state-store.ts';
-import { parseStoredRollout, toStoredRollout } from '../../base/stored/rollout.ts';
+import { parseStoredRollout, STATE_VERSION } from '../../base/stored/rollout.ts';
 import { asRecord, parseJson } from '../../base/util/shape.ts';
 import type { Json } from '../../base/util/units.ts';
 import { prepareMetricForSaving } from '../../core/analysis/samples.ts';
@@ -67,8 +67,8 @@ export const serialiseRollout = (
   let state = '';
   for (const strippedSteps of [0, Math.floor(stepCount / 2), Math.max(0, stepCount - 1), stepCount]) {
     const steps = record.steps.map((step, index) => (index < strippedSteps ? { ...step, metrics: [] } : step));
-    const { plan: storedPlan, ...rest } = toStoredRollout(updateRollout(bounded, { record: { steps } }));
-    const restText = JSON.stringify({ ...rest, holder }, truncateLongStrings);
+    const { plan: storedPlan, ...rest } = updateRollout(bounded, { record: { steps } });
+    const restText = JSON.stringify({ schemaVersion: STATE_VERSION, ...rest, holder }, truncateLongStrings);
     state = `${restText.slice(0, -1)},"plan":${JSON.stringify(storedPlan)}}`;
     if (Buffer.byteLength(state) <= MAX_STATE_BYTES) return state;
     if (analysis.metrics.some(({ timeline }) => timeline !== undefined)) return serialiseWithout(withoutTimeline);

@@ -2,15 +2,6 @@
 import type { Rollout } from '../model/rollout.ts';
 import type { RouterCapabilities } from '../model/traffic.ts';
 import { updateRollout } from '../model/update-rollout.ts';
-import { asRecord, type UnknownRecord } from '../util/shape.ts';
-
-/** In these stages, earlier versions returned traffic to stable before Helm had updated it. */
-const REMOVED_STAGES: readonly unknown[] = ['yield-traffic', 'yield-route', 'yield-autoscaler'];
-
-export const withCurrentStageName = (stored: UnknownRecord): UnknownRecord => {
-  const stage = asRecord(stored['stage']);
-  return REMOVED_STAGES.includes(stage['name']) ? { ...stored, stage: { ...stage, name: 'update-stable' } } : stored;
-};
 
 /**
  * Commit 8f64e29 did not save the digests of the analysed images, so the canary's digests from its last poll are used.

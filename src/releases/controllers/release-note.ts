@@ -17,8 +17,9 @@ import {
   stringMapSchema,
   textSchema,
 } from '../../base/model/schema.ts';
-import { RELEASE_NOTE_KEYS } from '../../base/stored/keys.ts';
-import { toModelFields, toStoredKeys } from '../../base/stored/translate-keys.ts';
+import { STATE_VERSION } from '../../base/stored/rollout.ts';
+import { upgradeReleaseNote } from '../../base/stored/upgrade/state.ts';
+import { parseJsonObject } from '../../base/util/shape.ts';
 import type { ControllerContext } from './context.ts';
 
 const { run, fromImages, metrics, analysis, timings, policy, directScrape, configChanges } = planSchema.shape;
@@ -56,12 +57,8 @@ export const noteSchema = z.object({
  * is missing or invalid. It is validated because any user with write access to the object can change it.
  */
 export const readReleaseNote = (object: KubeObject): ReleaseNote | null => {
-  try {
-    const stored: unknown = JSON.parse(object.metadata.annotations?.[RELEASE_NOTE_ANNOTATION] ?? '');
-    return noteSchema.parse(toModelFields(stored, RELEASE_NOTE_KEYS));
-  } catch {
-    return null;
-  }
+  const stored = upgradeReleaseNote(parseJsonObject(object.metadata.annotations?.[RELEASE_NOTE_ANNOTATION] ?? ''));
+  return stored['schemaVersion'] === STATE_VERSION ? (noteSchema.safeParse(stored).data ?? null) : null;
 };
 
 /**
@@ -71,10 +68,10 @@ export const readReleaseNote = (object: KubeObject): ReleaseNote | null => {
 const MAX_NOTE_LENGTH = 64 * 1024;
 
 const serializeControllerReleaseNote = (note: ReleaseNote): string => {
-  const json = JSON.stringify(toStoredKeys(note, RELEASE_NOTE_KEYS));
+  const json = JSON.stringify({ schemaVersion: STATE_VERSION, ...note });
   if (json.length <= MAX_NOTE_LENGTH) return json;
   const steps = note.steps.map((step) => ({ ...step, metrics: [] }));
-  return JSON.stringify(toStoredKeys({ ...note, steps }, RELEASE_NOTE_KEYS));
+  return JSON.stringify({ schemaVersion: STATE_VERSION, ...note, steps });
 };
 
 /**

@@ -67,7 +67,7 @@ describe('`preset: logs`', () => {
     inShop(WORKER, async (shop) => {
       await shop.release({ ...FAILING, interval: '80s', until: '25', metrics: '- preset: logs\n  dry-run: true' });
       const savedState = JSON.stringify(shop.cluster.list('v1', 'ConfigMap', 'shop'));
-      expect(savedState).toContain('podMs');
+      expect(savedState).toContain('coveredPodMs');
       expect(savedState).not.toMatch(/hunter2|postgres/);
 
       const release = await runCommandJob(shop, 'resume', { prometheus: '' });

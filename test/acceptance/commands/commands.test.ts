@@ -115,7 +115,7 @@ describe.concurrent('a command sent with `kubectl annotate`', () => {
       const ended = await release.ended;
 
       expect(polls).toBeLessThanOrEqual(POLLS_IN_TWO_SECONDS);
-      expect(paused?.asked).toMatchObject([{ name: 'pause', refused: null }]);
+      expect(paused?.control.commands).toMatchObject([{ name: 'pause', rejection: null }]);
       expectStatus(ended, 'aborted', 'aborted-by-user', 1);
       expect(ended.outputs['reason']).toBe('Aborted by a cluster user');
       await expectCleanedUp(shop);

@@ -87,8 +87,8 @@ export const sendCommandByAnnotation = async (shop: Shop, command: string): Prom
 interface SavedState {
   readonly phase: string;
   readonly stage: { readonly name: string };
-  readonly paused: { readonly by: string } | null;
-  readonly asked: readonly { readonly name: string; readonly refused: string | null; readonly at: number }[];
+  readonly control: { readonly commands: readonly { readonly name: string; readonly rejection: string | null }[] };
+  readonly promotion: { readonly committedAt: number | null };
   readonly plan: { readonly target: { readonly rolloutId: string } };
 }
 

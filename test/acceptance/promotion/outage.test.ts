@@ -254,7 +254,7 @@ describe('ingress-nginx while stable has no ready pod', () => {
       await shop.release({ ...INPUTS, until: 'promotion' }, LONG_TIMEOUT);
       const stateConfigMap = shop.object('ConfigMap', CHECKOUT_LOCK_NAME);
       const state = JSON.parse((stateConfigMap['data'] as { state: string }).state);
-      delete state.plan.abilities.needsReadyStable;
+      delete state.plan.capabilities.readyStableRequirement;
       patchClusterObject(shop.cluster, stateConfigMap, { data: { state: JSON.stringify(state) } });
       evictAppPods(shop, 'checkout', NEVER_MS);
       const resume = await shop.release(buildCommandInputs('resume'), LONG_TIMEOUT);

@@ -13,10 +13,8 @@ const PHASES = ['preparing', 'progressing', 'promoting', 'committed'] as const;
 type Phase = (typeof PHASES)[number];
 
 const readRolloutPhase = (shop: Shop): string => {
-  const state = readSavedState(shop) as
-    | (ReturnType<typeof readSavedState> & { readonly committedAt?: number | null })
-    | null;
-  return typeof state?.committedAt === 'number' ? 'committed' : (state?.phase ?? '');
+  const state = readSavedState(shop);
+  return typeof state?.promotion.committedAt === 'number' ? 'committed' : (state?.phase ?? '');
 };
 
 const buildStatusFault = (code: number, reason: string): ClusterFault['answer'] => ({

@@ -144,7 +144,6 @@ describe.concurrent("an HTTPRoute in the gateway's namespace", () => {
       };
       const state = JSON.parse(configMap.data.state);
       state.plan.target.routes[0].name = 'billing';
-      state.plan.uids = {};
       shop.cluster.apply([{ ...configMap, data: { ...configMap.data, state: JSON.stringify(state) } }]);
       await runCommandJob(shop, 'abort');
 

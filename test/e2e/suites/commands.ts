@@ -39,7 +39,7 @@ const parseSavedState = (object: unknown): unknown => JSON.parse(getStringAtPath
 const watchHandledCommands = async ({ kube }: SuiteContext, namespace: string) => {
   const handledCommands: { readonly name: string; readonly at: number }[] = [];
   const stop = await kube.watch(apiPaths.configMaps(namespace), STATE_CONFIG_MAP, (object) => {
-    const savedCommands = getArrayAtPath(parseSavedState(object), 'asked');
+    const savedCommands = getArrayAtPath(parseSavedState(object), 'control', 'commands');
     for (const command of savedCommands.slice(handledCommands.length))
       handledCommands.push({ name: getStringAtPath(command, 'name'), at: Date.now() });
   });

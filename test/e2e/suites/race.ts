@@ -83,7 +83,7 @@ interface WakeCondition {
 
 const WAKE_CONDITIONS: readonly WakeCondition[] = [
   { name: 'under-way', isDue: (state) => getStringAtPath(state, 'phase') === 'progressing' },
-  { name: 'committed', isDue: (state) => typeof getValueAtPath(state, 'committedAt') === 'number' },
+  { name: 'committed', isDue: (state) => typeof getValueAtPath(state, 'promotion', 'committedAt') === 'number' },
   { name: 'over', isDue: (state) => state === null },
 ];
 

@@ -72,7 +72,7 @@ const weightIsSavedFirst: Invariant = {
   description: 'a weight is saved in the rollout state before it is written to the route',
   findViolation: (trace) =>
     findFirstViolation(listWeightIncreases(trace), (increase) => {
-      const saved = (getSavedStateAtTime(trace, increase.at)?.traffic.wanted.canary ?? 0) / 10_000;
+      const saved = (getSavedStateAtTime(trace, increase.at)?.traffic.desired.canary ?? 0) / 10_000;
       return saved + 0.001 >= increase.to
         ? null
         : `${formatWeightChange(increase)}, but the saved state had ${formatSharePercent(saved)}`;

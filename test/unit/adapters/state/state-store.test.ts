@@ -102,7 +102,8 @@ describe('the saved state', () => {
   });
 
   test.each<[string, (state: Record<string, unknown>) => unknown, RegExp]>([
-    ['of a newer version', (state) => ({ ...state, schemaVersion: 2 }), /newer version/],
+    ['of a newer version', (state) => ({ ...state, schemaVersion: 99 }), /newer version/],
+    ['without a version', ({ schemaVersion: _version, ...state }) => state, /schemaVersion/],
     ['without a plan', ({ plan: _plan, ...state }) => state, /plan/],
     ['of another namespace', (state) => withTarget(state, { namespace: 'kube-system' }), /kube-system/],
     ['of another Deployment', (state) => withTarget(state, { deployment: 'billing' }), /billing/],
@@ -110,8 +111,11 @@ describe('the saved state', () => {
     ['with a route of an unknown kind', (state) => withTarget(state, { routes: [SECRET_REF] }), /Secret shop\/y/],
     [
       'with a weight above 100%',
-      (state) => ({ ...state, traffic: { wanted: { canary: 10_001, cohort: null, mirror: 0 } } }),
-      /traffic/,
+      (state) => ({
+        ...state,
+        traffic: { ...Object(state['traffic']), desired: { canary: 10_001, headerRouting: null, mirror: 0 } },
+      }),
+      /traffic\.desired\.canary/,
     ],
     ['in a step that is not planned', (state) => ({ ...state, step: 99 }), /step/],
     ['that is a list', () => [], /is invalid/],

@@ -198,8 +198,8 @@ describe('serialisation of a rollout', () => {
   test('rejects a saved state that is nested deeply enough to exhaust the parser', () => {
     const deep = '['.repeat(100_000) + ']'.repeat(100_000);
     const state = serialiseRollout(buildFullyPopulatedRollout(), SAVED_STATE_HOLDER).replace(
-      /"original":.*?]}/,
-      `"original":${deep}`,
+      /"originalRoutes":.*?]}/,
+      `"originalRoutes":${deep}`,
     );
 
     expect(deserialiseRollout(state, CHECKOUT_STATE_BOUNDS)).toMatchObject({
