@@ -6,7 +6,7 @@ import { recordFieldOwners } from '../base/kube/field-owners.ts';
 import { parseLastReleaseAnnotation } from '../base/kube/last-release.ts';
 import type { KubeObject, ObjectCache } from '../base/kube/objects.ts';
 import { getSelfHealWaitMs, listGitOpsOwnersOfRoutes } from '../base/kube/owner.ts';
-import { createListRef, isListRef, type ObjectRef, toCacheKey } from '../base/kube/refs.ts';
+import { createListRef, type ObjectRef } from '../base/kube/refs.ts';
 import type { Plan, RunInfo } from '../base/model/plan.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
@@ -110,7 +110,6 @@ const buildPlanFromCache = (
     ),
     stableTemplateHash: stable.restartFreeHash ?? stable.templateHash,
     fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
-    lockedObjectUids: collectObjectUids(cache, [...target.routes, ...workload.listFencedObjects(target)]),
     fieldOwners: recordFieldOwners(
       listBorrowedObjects(workload, target).map((ref) => ({ ref, live: findObjectOrListItem(cache, ref) })),
     ),
@@ -143,12 +142,3 @@ const findObjectOrListItem = (cache: ObjectCache, ref: ObjectRef): KubeObject | 
   cache.get(ref) ??
   cache.list(createListRef(ref, ref.namespace)).find(({ metadata }) => metadata.name === ref.name) ??
   null;
-
-const collectObjectUids = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> => {
-  const uids: Record<string, string> = {};
-  for (const ref of refs) {
-    const uid = isListRef(ref) ? undefined : cache.get(ref)?.metadata.uid;
-    if (uid !== undefined) uids[toCacheKey(ref)] = uid;
-  }
-  return uids;
-};

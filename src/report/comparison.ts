@@ -200,7 +200,7 @@ const buildLatencyColumn = (
   const latest = listStepMetrics(rollout, spec.name).findLast(
     ({ latency }) => latency?.canary ?? latency?.stable,
   )?.latency;
-  // The steps have no latency if the histogram's unit is unknown, or if version 1.1.0 or earlier recorded them.
+  // The steps have no latency if the histogram's unit is unknown.
   if (latest === undefined) {
     const [slowShare] = buildSlowShareRows(rollout, spec, state);
     return slowShare === undefined ? fromSteps : { ...column, ...slowShare };

@@ -96,7 +96,7 @@ const estimateUnansweredRequests = (
 /** Returns when the canary's traffic ended for good, or 0 if it has not. */
 const getCanaryTrafficEnd = ({ traffic, phase, record }: Rollout): Ms =>
   traffic.rollbackDoneAt ??
-  (phase === 'promoted' ? (record.weightChanges?.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
+  (phase === 'promoted' ? (record.weightChanges.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
 
 const mayHaveSubtractedUsers = ({ hasOverSubtracted, assumedScrapes = 0, total }: MetricState): boolean =>
   hasOverSubtracted === true || assumedScrapes > NEGLIGIBLE_SHARE * total.canary.requests;

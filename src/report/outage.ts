@@ -31,6 +31,6 @@ export const explainStableOutage = (rollout: Rollout): InlineText | null => {
  */
 export const adviseKeepingStablePodReady = ({ plan }: Rollout): InlineText => {
   const requirement = plan.capabilities.readyStableRequirement;
-  if (requirement == null) return inlineText``;
+  if (requirement === undefined) return inlineText``;
   return inlineText` Keep one stable pod ready, because ${inlineMessage(describeStableRequirement(requirement))}.`;
 };

@@ -101,7 +101,5 @@ export const describeDirectScraping = ({ directScrape, metrics }: Plan): InlineT
   )} the pods are also scraped directly every second, ${inlineMessage(directScrape.explanation)}. Set ${inlineCode('scrape: off')} to disable this.`;
 };
 
-export const describePlannedPodHealthCheck = ({ analysis: { podsMode } }: Plan): InlineText | null => {
-  if (podsMode === undefined) return null;
-  return inlineText`Restarts and failing probes of the canary's pods are compared with stable's${podsMode === 'dry-run' ? ', and only reported' : ''} (${inlineCode(`preset: ${PODS_METRIC_NAME}`)}).`;
-};
+export const describePlannedPodHealthCheck = ({ analysis: { podsMode } }: Plan): InlineText =>
+  inlineText`Restarts and failing probes of the canary's pods are compared with stable's${podsMode === 'dry-run' ? ', and only reported' : ''} (${inlineCode(`preset: ${PODS_METRIC_NAME}`)}).`;

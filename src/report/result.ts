@@ -218,7 +218,7 @@ const buildStepResult = (rollout: Rollout, step: StepRecord): ResultStep => ({
 
 const listOutcomeFindings = (outcome: RunOutcome): readonly ResultFinding[] => {
   if (outcome.kind === 'finished')
-    return (outcome.rollout.record.findings ?? []).map((finding) => ({ severity: 'warning', ...finding }));
+    return outcome.rollout.record.findings.map((finding) => ({ severity: 'warning', ...finding }));
   if (outcome.kind === 'accepted') return [];
   return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
 };

@@ -121,7 +121,7 @@ type IdentifierField =
   | ('by' | 'bypassingObjects' | 'canaryHistogram' | 'cluster' | 'clusters' | 'commit' | 'container' | 'copy')
   | ('countKind' | 'currentWindow' | 'deployment' | 'deployments' | 'digest' | 'environment' | 'failure')
   | ('failures' | 'file' | 'finishedTasks' | 'group' | 'histogram' | 'id' | 'idempotencyKey' | 'image')
-  | ('imageIdAliases' | 'imageIds' | 'images' | 'isEmpty' | 'key' | 'keyOwner' | 'kind' | 'labels')
+  | ('imageIdAliases' | 'imageIds' | 'images' | 'isEmpty' | 'key' | 'kind' | 'labels')
   | ('lastTerminationReason' | 'max' | 'metric' | 'metrics' | 'min' | 'name' | 'namespace' | 'object')
   | ('path' | 'platform' | 'plural' | 'pod' | 'podLabel' | 'protocol' | 'query' | 'rbacRoleYaml')
   | ('correction' | 'scopeQuery' | 'canary' | 'stable')

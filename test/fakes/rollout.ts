@@ -99,7 +99,7 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
   fromImages: [{ container: CONTAINER, image: 'ghcr.io/acme/checkout:1.4.1' }],
   stableReplicas: 10,
   stableTemplateHash: 'hash',
-  lockedObjectUids: {},
+  fieldOwners: {},
   originalRoutes: null,
   analysis: {
     rollbackOdds: 30,
@@ -109,13 +109,14 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
     requireEvidence: null,
     ignoreFirstMs: 0,
     mode: 'decide',
+    podsMode: 'decide',
     calibrations: {
       errors: {
         dispersion: 1,
         tolerance: 1.1,
         latencyBounds: [],
         evidenceWeight: 1,
-        history: { durationMs: 900_000, requestsPerSecond: 205, failureRatio: 0.0008 },
+        history: { durationMs: 900_000, requestsPerSecond: 205, latestRequestsPerSecond: 205, failureRatio: 0.0008 },
       },
     },
   },

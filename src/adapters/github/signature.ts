@@ -30,10 +30,7 @@ export const formatCommentSignatureLines = ({ cluster, commit, workflowHash }: C
 
 const SIGNATURE_LINE_PATTERN = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f]{10})\/([0-9a-f]{10}) -->$/;
 
-/**
- * Parses the signature on a comment's second line. Returns null for an unsigned comment, such as one from an earlier
- * version of the action.
- */
+/** Parses the signature on a comment's second line. Returns null for an unsigned comment. */
 export const parseCommentSignature = (body: string): CommentSignature | null => {
   const [, cluster, commit, workflowHash] = SIGNATURE_LINE_PATTERN.exec(body.split(/\r?\n/, 2)[1] ?? '') ?? [];
   return cluster === undefined || commit === undefined || workflowHash === undefined

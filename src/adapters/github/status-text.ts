@@ -11,9 +11,8 @@ export const toDescription = (line: string): string =>
     140,
   );
 
-// The outcomes of past rollouts are parsed from the descriptions of their commit statuses. Statuses written by earlier
-// versions of this action (f5f15e8, 8f64e29) stay on their commits. The patterns below must therefore match the old
-// wording as well as that of report/headline.ts.
+// The outcomes of past rollouts are parsed from the descriptions of their commit statuses. The patterns below match the
+// wording of report/headline.ts.
 
 /**
  * Reads from the description of a `failure` commit status whether the release was rejected, aborted or rolled back.
@@ -25,8 +24,7 @@ export const parseFailedStatus = (text: string): 'rejected' | 'aborted' | 'rolle
 };
 
 /** True if the status describes a rollback that is still running, or a run that released nothing. */
-export const isRollingBackOrNoOpDescription = (text: string): boolean =>
-  /^(?:rolling|going back|nothing to do)\b/.test(text);
+export const isRollingBackOrNoOpDescription = (text: string): boolean => /^(?:rolling|nothing to do)\b/.test(text);
 
 /**
  * Removes a prefix such as `checkout in eu-west: `, for a table row that already shows the Deployment and the cluster.

@@ -1,4 +1,5 @@
 import type { Reporter } from '../../base/ports/reporter.ts';
+import { upgradeStatusText } from '../../base/stored/upgrade/commit-statuses.ts';
 import { asArray } from '../../base/util/shape.ts';
 import { type Ms, ok, type Result } from '../../base/util/units.ts';
 import {
@@ -172,7 +173,7 @@ const inferReleaseStatusFromCommitState = (state: string | null, text: string): 
 export const parseCommitStatus = (status: unknown): CommitStatus => {
   const [runUrl = null, fragment] = getJsonString(status, 'target_url')?.split('#') ?? [];
   const state = getJsonString(status, 'state');
-  const text = withoutDeploymentPrefix(getJsonString(status, 'description') ?? '');
+  const text = upgradeStatusText(withoutDeploymentPrefix(getJsonString(status, 'description') ?? ''));
   return {
     id: getJsonNumber(status, 'id') ?? 0,
     context: getJsonString(status, 'context') ?? '',

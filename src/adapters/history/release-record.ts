@@ -1,4 +1,4 @@
-// One entry of a Deployment's release history. Later versions read these fields, so they are never renamed.
+// One entry of a Deployment's release history. It is stored under its field names.
 
 import { z } from 'zod';
 import { findFailedVersionHash } from '../../base/model/failed-version.ts';

@@ -57,7 +57,7 @@ export const serialiseRollout = (
     control: { commands: keepNewestCommands(control.commands) },
     record: {
       warnings: record.warnings.slice(-MAX_LIST_ENTRIES),
-      ...(record.findings && { findings: record.findings.slice(-MAX_LIST_ENTRIES) }),
+      findings: record.findings.slice(-MAX_LIST_ENTRIES),
     },
     effects: { pending: [] },
   });

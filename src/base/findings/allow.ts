@@ -52,7 +52,7 @@ export const withoutAllowedWarnings = (findings: readonly Finding[], allow: read
     return severity === 'error' || entry === undefined || entry === allowedBy;
   });
 
-/** Released versions had these rules, so workflows may still list them. */
+/** No check raises these rules. An `allow` that lists one is harmless, and gets no warning. */
 const RETIRED_RULES = ['failure-limit-unreachable'];
 
 /**

@@ -42,9 +42,9 @@ const evidenceStartSchema = z.object({
   referenceCounts: requestCountsSchema,
   /**
    * The difference between the versions' error rates since the start of `startStep`. A fallback test uses it to roll
-   * back obvious failures from the raw counts alone. Unset if an earlier version of the action saved the state.
+   * back obvious failures from the raw counts alone.
    */
-  riskDifference: riskDifferenceSchema.exactOptional(),
+  riskDifference: riskDifferenceSchema,
 });
 /** The statistical evidence that a regression began at a given step, accumulated from that step on. */
 export type EvidenceStart = Infer<typeof evidenceStartSchema>;
@@ -56,11 +56,10 @@ export const evidenceSchema = z.object({
    */
   starts: z.array(evidenceStartSchema).max(1000),
   /**
-   * `subject` has the log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `ceiling`, one
-   * set for each entry of `starts`. It is empty if no ceiling applies. For a latency metric, it applies only at the
-   * user's `bound`. `reference` is unused, but released versions cannot read a state without it.
+   * The log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `ceiling`, one set for each
+   * entry of `starts`. Empty if no ceiling applies. For a latency metric, it applies only at the user's `bound`.
    */
-  ceiling: z.object({ subject: logRatiosSchema, reference: logRatiosSchema }),
+  ceilingLogRatios: logRatiosSchema,
   /**
    * The log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `floor`, one set for each
    * entry of `starts`. Empty if no floor applies. For a latency metric, it applies only at the user's `bound`.
@@ -156,14 +155,8 @@ export const streamSchema = z.object({
    * zero after a mirroring or `match` step.
    */
   total: buildPerVersionSchema(userCountsSchema),
-  /**
-   * The value of `total` before each step of the current evidence. Unset if an earlier version of the action saved the
-   * state.
-   */
-  totalsBeforeStep: z
-    .array(z.object({ step: countSchema, total: buildPerVersionSchema(userCountsSchema) }))
-    .max(1000)
-    .exactOptional(),
+  /** The value of `total` before each step of the current evidence. */
+  totalsBeforeStep: z.array(z.object({ step: countSchema, total: buildPerVersionSchema(userCountsSchema) })).max(1000),
   /** The state of the sequential test that compares how often the two versions' requests fail or are too slow. */
   evidence: evidenceSchema,
   /**

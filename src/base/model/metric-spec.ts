@@ -74,7 +74,7 @@ const countedMetricSchema = evidenceMetricSchema.extend({
   canarySelectors: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
   /**
    * How the preset that defined this metric interprets its series, such as which label holds the HTTP status. Unset if
-   * the user wrote the selectors, or if the plan was saved by an early version of the action (commit 8f64e29).
+   * the user wrote the selectors.
    */
   signals: signalsSchema.exactOptional(),
   /** Set if the selectors come from a recognised `query`, whose thresholds then decide. */
@@ -95,7 +95,7 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
   form: z.enum(['summary', 'native']).exactOptional(),
   /**
    * How the preset that defined this metric interprets its series, such as which labels hold the HTTP route. Unset if
-   * the user wrote the selector, or if the plan was saved by an early version of the action.
+   * the user wrote the selector.
    */
   signals: signalsSchema.exactOptional(),
   /**

@@ -86,8 +86,8 @@ const stepTrafficSchema = z.object({
   ms: elapsedSchema,
   canary: countSchema,
   stable: countSchema,
-  /** The time in `ms`, summed over the canary's pods. It is 0 or unset if the series do not name those pods. */
-  canaryPodMs: countSchema.exactOptional(),
+  /** The time in `ms`, summed over the canary's pods. It is 0 if the series do not name those pods. */
+  canaryPodMs: countSchema,
 });
 /**
  * The estimated number of requests that each version served in `ms` of one step. A scrape that spans two steps is
@@ -119,7 +119,7 @@ const latencyProfilesSchema = z.object({
   /** The request counts by latency since the pods last got faster. They decay slowly. */
   settledCounts: routeCountsSchema,
   /** For each HTTP route, the logarithm of the evidence score that the mean latency is higher. */
-  meanLatencyLogEvidence: routeCountsSchema.exactOptional(),
+  meanLatencyLogEvidence: routeCountsSchema,
 });
 /**
  * The latency of both versions: request counts and latency sums by HTTP route, and slow requests by bucket boundary. It
@@ -209,9 +209,9 @@ export const metricStateSchema = z.object({
   shareScrapes: countSchema,
   /**
    * For each version, how long the requests in `share` were counted for. The two durations differ, because each pod is
-   * scraped at its own time. Unset if an earlier version of the action began the step.
+   * scraped at its own time.
    */
-  shareMs: buildPerVersionSchema(elapsedSchema).optional(),
+  shareMs: buildPerVersionSchema(elapsedSchema),
   /**
    * Requests that are not yet included in the measured traffic share (`share`), because one version has no data or its
    * counters have dropped. They are added once both versions are counted over the same period, and discarded if the gap

@@ -59,12 +59,7 @@ const runSchema = z.object({
   actor: textSchema.nullable(),
   /** The only pull request whose comments may send commands to the rollout. If null, no comment may. */
   pullRequest: countSchema.nullable(),
-  /**
-   * The cluster's name, saved so that every run uses the same name in its reports. Unset if the cluster has no name.
-   *
-   * The schema is deliberately looser than the input's validation. A later version of the action may allow more names,
-   * and this version must still be able to finish its rollouts.
-   */
+  /** The cluster's name, saved so that every run uses the same name in its reports. Unset if the cluster has none. */
   cluster: z.string().min(1).max(100).exactOptional(),
   /**
    * All clusters of a multi-cluster release, grouped by wave, for a combined report. If unset, this cluster gets its
@@ -144,7 +139,7 @@ const historySchema = z.object({
   durationMs: durationSchema,
   requestsPerSecond: countSchema,
   /** The rate in the last scrape. */
-  latestRequestsPerSecond: countSchema.exactOptional(),
+  latestRequestsPerSecond: countSchema,
   failureRatio: ratioSchema,
 });
 
@@ -215,11 +210,8 @@ const analysisSchema = z.object({
   ignoreFirstMs: durationSchema,
   /** With `dry-run`, the metrics are analysed and reported, but never hold or fail the rollout. */
   mode: modeSchema,
-  /**
-   * Whether pod restarts and failing probes can fail the rollout. Unset in a plan from an earlier version of the
-   * action, which does not analyse them.
-   */
-  podsMode: modeSchema.exactOptional(),
+  /** Whether pod restarts and failing probes can fail the rollout. */
+  podsMode: modeSchema,
   /** The settings of `preset: logs`. Unset if the logs are not analysed. */
   logs: logsSpecSchema.exactOptional(),
   /** True if the canary's new log errors are compared with its metrics at the end of the last step. */
@@ -257,10 +249,7 @@ export const planSchema = z.object({
   metrics: z.array(metricSpecSchema).max(1000),
   /** Stable's images before the rollout, for the released containers only. */
   fromImages: z.array(containerImageSchema).max(100),
-  /**
-   * The names of the settings that change for the pods, for reports. Unset if only images are released, and in a plan
-   * from an earlier version of the action.
-   */
+  /** The names of the settings that change for the pods, for reports. Unset if only images are released. */
   configChanges: configChangesSchema.exactOptional(),
   /** Stable's replica count at the start. Stable never runs fewer pods while a rollback is possible. */
   stableReplicas: countSchema,
@@ -271,16 +260,8 @@ export const planSchema = z.object({
    * client changed stable.
    */
   stableTemplateHash: textSchema,
-  /**
-   * The uids of the existing objects that the rollout locks, such as stable and the routes, keyed by the object's
-   * reference. They are saved, but nothing reads them.
-   */
-  lockedObjectUids: z.record(z.string().max(1024), textSchema),
-  /**
-   * The `managedFields` that stable, its routes and its autoscaler had before the rollout, keyed like
-   * `lockedObjectUids`. Unset in a plan from an earlier version of the action.
-   */
-  fieldOwners: fieldOwnersSchema.exactOptional(),
+  /** The `managedFields` that stable, its routes and its autoscaler had before the rollout, keyed by `toCacheKey`. */
+  fieldOwners: fieldOwnersSchema,
   /** The original state of the routes, which the router restores at the end. Each router defines its own format. */
   originalRoutes: jsonSchema,
   timings: timingsSchema,

@@ -52,8 +52,6 @@ const controlSchema = z.object({
     .exactOptional(),
   /** The requests that the canary had been serving, which the control should serve too. */
   requestsPerSecond: countSchema.exactOptional(),
-  /** Only version 1.1.0 reads and writes this field. */
-  oldestPodRequests: countSchema.exactOptional(),
   /** The node that the next pods avoid. It ran the canary's oldest pods, which gave most of the evidence. */
   node: textSchema.exactOptional(),
   /** When the canary Deployment began to change to the old version. */

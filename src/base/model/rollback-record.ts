@@ -19,7 +19,7 @@ export const replacedObjectsSchema = z.array(
 export type ReplacedObject = Readonly<z.infer<typeof replacedObjectsSchema>[number]>;
 
 export interface RecordedRelease {
-  readonly record: Pick<ReleaseRecord, 'via' | 'digest' | 'keyOwner' | 'changes' | 'openRollback'>;
-  /** The entries of its rollback record. Version 1.0.0 and earlier wrote none. */
+  readonly record: Pick<ReleaseRecord, 'via' | 'digest' | 'group' | 'changes' | 'openRollback'>;
+  /** The entries of its rollback record. Empty if the release has none. */
   readonly rollbackEntries: readonly ReplacedObject[];
 }

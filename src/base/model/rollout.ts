@@ -63,7 +63,7 @@ const stageSchema = z.object({
    * True if the last poll of the cluster started after this stage began, and after the stage's write got a response.
    * This is tracked by the order of events, not by comparing timestamps.
    */
-  wasPolled: z.boolean().default(false),
+  wasPolled: z.boolean(),
   /** How often the stage's write has failed or had to be repeated. */
   writeRetries: countSchema,
   /**
@@ -371,18 +371,15 @@ const promotionStateSchema = z.object({
 const rolloutRecordSchema = z.object({
   /** The records of the steps that have started. */
   steps: z.array(stepRecordSchema).max(1000),
-  /** The canary's verified weights, oldest first, for the report's charts. Earlier versions did not record them. */
-  weightChanges: weightChangesSchema.exactOptional(),
+  /** The canary's verified weights, oldest first, for the report's charts. */
+  weightChanges: weightChangesSchema,
   /** Set while API requests fail for their credentials. */
   credentialFailure: credentialFailureSchema.exactOptional(),
   startedAt: instantSchema,
   /** When the rollout ended, halted or was left paused. It is null while a job runs the rollout. */
   finishedAt: instantSchema.nullable(),
   warnings: z.array(textSchema).max(1000),
-  /**
-   * The pre-flight warnings and notes from the start of the rollout. An entry without `severity` is a warning. Unset in
-   * a state from a version of the action that did not record them.
-   */
+  /** The pre-flight warnings and notes from the start of the rollout. An entry without `severity` is a warning. */
   findings: z
     .array(
       z.object({
@@ -392,8 +389,7 @@ const rolloutRecordSchema = z.object({
         severity: z.literal('note').exactOptional(),
       }),
     )
-    .max(1000)
-    .exactOptional(),
+    .max(1000),
   /**
    * The notification state for the next workflow job: which notifications were sent, and where each message is. It is
    * added when the state is saved, so the value in memory is not kept up to date. Unset if no notifications are

@@ -21,10 +21,7 @@ export interface RunOrder {
 /** Identifies one attempt of one step of a workflow run. */
 export interface RunAttempt {
   readonly id?: string;
-  /**
-   * The run's position in its workflow. Unset if the runner does not number its runs, or if an earlier version of this
-   * action saved the run.
-   */
+  /** The run's position in its workflow. Unset if the runner does not number its runs. */
   readonly order?: RunOrder;
   /**
    * The number of the run attempt, starting at 1. With `workflow_run`, re-runs of the triggering run count too. Without

@@ -2,13 +2,9 @@ import { z } from 'zod';
 import { type Infer, ratioSchema } from './schema.ts';
 import { warmUpSchema } from './warm-up.ts';
 
-const MAX_WARM_UP_MS = 3_600_000;
-
 export const serviceProfileSchema = z.object({
   /** What the service's fresh pods do. Unset until a control has shown a warm-up. */
   warmUp: warmUpSchema.exactOptional(),
-  /** Only version 1.0.0 measures and reads this duration of a warm-up. */
-  warmUpMs: z.number().min(0).max(MAX_WARM_UP_MS).exactOptional(),
   /** The share of stable's requests that take the route, and so follow the weight. Unset if it was not measured. */
   routedShare: ratioSchema.exactOptional(),
 });

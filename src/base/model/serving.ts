@@ -49,7 +49,7 @@ export const isStableOnOldVersion = ({ stableTemplateHash }: Plan, stable: Versi
  */
 export const findStableRequirement = ({ capabilities }: Plan): StableRequirement | null => {
   const requirement = capabilities.readyStableRequirement;
-  return requirement == null || requirement.workaround !== undefined ? null : requirement;
+  return requirement === undefined || requirement.workaround !== undefined ? null : requirement;
 };
 
 /**

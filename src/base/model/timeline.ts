@@ -35,8 +35,7 @@ export const weightChangesSchema = z.array(z.object({ at: instantSchema, weight:
 export type WeightChanges = Infer<typeof weightChangesSchema>;
 
 /** Appends a weight unless it is the current one. The canary starts at weight 0. */
-export const addWeightChange = (changes: WeightChanges | undefined, weight: BasisPoints, now: Ms): WeightChanges => {
-  const earlier = changes ?? [];
+export const addWeightChange = (earlier: WeightChanges, weight: BasisPoints, now: Ms): WeightChanges => {
   const last = earlier.at(-1) ?? { at: now, weight: 0 };
   if (last.weight === weight) return earlier;
   // The runner that takes a rollout over may have a slower clock.

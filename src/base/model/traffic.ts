@@ -101,11 +101,10 @@ export const capabilitiesSchema = z.object({
    */
   supportsAllTraffic: z.boolean(),
   /**
-   * Set if the ingress controller cannot reach the canary while stable has no ready pod, even at weight 100. Null if a
-   * controller without that limit serves the route, as when Traefik serves an Ingress with ingress-nginx annotations.
-   * Unset if the router has no known limit, or if the saved plan predates this field.
+   * Set if the ingress controller cannot reach the canary while stable has no ready pod, even at weight 100. Unset if
+   * the controller has no such limit, as when Traefik serves an Ingress with ingress-nginx annotations.
    */
-  readyStableRequirement: stableRequirementSchema.nullable().exactOptional(),
+  readyStableRequirement: stableRequirementSchema.exactOptional(),
   /** True if the router can route requests to the canary by a header. */
   supportsHeader: z.boolean(),
   /** The patterns by which the router can match a header's value. Unset means exact values only. */

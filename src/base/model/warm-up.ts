@@ -36,7 +36,7 @@ export const podAgesSchema = z.object({
    * When each pod got its first user, and its request count since then. If the series do not name the pods, the
    * requests are divided evenly among numbered entries.
    */
-  progressByPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })).exactOptional(),
+  progressByPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })),
 });
 
 /** What one pod of the version under test did in one scrape, or in several consecutive ones. */

@@ -38,11 +38,8 @@ export interface WholeReleaseSpec {
    * `command: rollback`.
    */
   readonly digest?: string;
-  /**
-   * The digest that this action computed for the same Helm chart at commit bbafa646. A rollout that was started by that
-   * version is recognised by this digest.
-   */
-  readonly legacyDigest?: string;
+  /** The other digests under which the same release may be stored. */
+  readonly digestAliases?: readonly string[];
   /** True if the user set the `namespace` input. */
   readonly isNamespaceGiven?: true;
 }
@@ -192,8 +189,6 @@ export const wholeReleaseSchema = z.object({
   group: z.array(objectNameSchema).max(MAX_GROUP_SIZE).exactOptional(),
   /** True if another Deployment's rollout runs the release's tasks. This plan then lists no changes or migrations. */
   leavesTasksToLead: flagSchema,
-  /** In a release of version 1.0.0, the Deployment that owns the key of the `previous-encrypted` annotations. */
-  keyOwner: objectNameSchema.exactOptional(),
   /** The other Deployments that get a new version without a canary. */
   untested: z.array(deploymentVersionSchema).exactOptional(),
   /** The named Deployments that are new, and so get no canary. */
@@ -221,7 +216,7 @@ export const wholeReleaseSchema = z.object({
   /** True for an `apply` release if the team has applied stable with `kubectl apply --server-side`. */
   isKubectlServerSide: flagSchema,
   /** The `managedFields` that the changed objects had before the release, keyed by `toCacheKey`. */
-  fieldOwners: fieldOwnersSchema.exactOptional(),
+  fieldOwners: fieldOwnersSchema,
   /** True if an `apply` release changes no object and only runs Jobs. A rollback then undoes the release before it. */
   runsOnlyJobs: flagSchema,
   /** True if this Helm release changes no object, and only completes the last one. Its flags may differ. */
@@ -251,7 +246,7 @@ export const wholeReleaseSchema = z.object({
       undoneDigest: textSchema.exactOptional(),
       /**
        * True if Helm runs last, because the chart has the route or the autoscaler, or removes stable's pods, Service or
-       * one of its ports. Read it with `isHelmPlannedLast`. The key keeps the name under which it is saved.
+       * one of its ports. Read it with `isHelmPlannedLast`.
        */
       runsLast: flagSchema,
       /** True if Helm runs last, and a target port of any Deployment with a canary moves. */
@@ -339,7 +334,6 @@ export const releaseRecordSchema = z.object({
     isFirst: true,
     keptConfig: true,
     group: true,
-    keyOwner: true,
     untested: true,
     staleReaders: true,
     previousBuilds: true,
@@ -355,7 +349,7 @@ export const releaseRecordSchema = z.object({
   revisions: z.object({ own: countSchema, earlier: countSchema }).exactOptional(),
   /** The Helm revisions that the release made, one for each attempt. A rollback undoes them all. */
   helmAttempts: z.array(countSchema).exactOptional(),
-  /** Each attempt of the release saves one record of the objects that it replaces. Version 1.0.0 saved none. */
+  /** Each attempt of the release saves one record of the objects that it replaces. Unset if none was saved. */
   rollbackRecords: z.array(rollbackRecordRefSchema).exactOptional(),
   /**
    * Set while a rollback of this release has not completed. The next rollback completes it. If `isComplete` is set too,

@@ -16,6 +16,7 @@ import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment 
 import type { Spec } from '../../base/model/spec.ts';
 import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { describeObjectChanges } from '../../base/model/whole-release.ts';
+import { repairFieldManagers } from '../../base/stored/upgrade/field-managers.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import { ok, problem } from '../../base/util/units.ts';
 import type { PreflightResult, ReadyPreflight } from '../../preflight/preflight.ts';
@@ -36,7 +37,7 @@ import {
   withoutTemplateOnlyFindings,
   withPlannedObjects,
 } from '../whole-release/plan.ts';
-import { CREATED_BY_ANNOTATION, repairFieldManagers, withoutAnnotationKeys } from '../whole-release/run.ts';
+import { CREATED_BY_ANNOTATION, handChartObjectOver, withoutAnnotationKeys } from '../whole-release/run.ts';
 import type { DirectReleasePlan, ReleaseInput } from './release-input.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
 import { listPausedRollbacks, planOpenRollback, planWayOut, RESUME_ROLLBACK_ADVICE } from './without-canary.ts';
@@ -220,7 +221,7 @@ export const runReleasePreflight = async (
 
   const log = createWholeReleaseLogger(input);
   if (spec.command !== 'plan' && !endsAtVerdict(spec) && releasePlan.plan.via === 'helm')
-    await repairFieldManagers(cluster, releasePlan.items, log);
+    await repairFieldManagers(releasePlan.items, ({ ref }) => handChartObjectOver(cluster, ref), log);
   if (members.value.length === 0) return planWithoutCanary(planning.value, releasePlan);
   if (spec.command !== 'plan') for (const line of describeObjectChanges(releasePlan.plan)) log(line);
   return { kind: 'ready', members: addPlanToMembers(members.value, planning.value, releasePlan) };

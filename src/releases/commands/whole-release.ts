@@ -82,8 +82,8 @@ export const loadHelmChartOrManifests = async (
   }
   const source = await files.loadSource(namespace, isFirstInstall, subject.images);
   if (!source.ok) return reject(source.problem);
-  const { digest, legacyDigest } = source.value;
-  const wholeRelease = { ...spec.wholeRelease, digest, ...(legacyDigest && { legacyDigest }) };
+  const { digest, digestAliases } = source.value;
+  const wholeRelease = { ...spec.wholeRelease, digest, ...(digestAliases && { digestAliases }) };
   return ok({ ...spec, namespace, wholeRelease });
 };
 

@@ -42,6 +42,7 @@ const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'analysis' | 'timings'
     requireEvidence: null,
     ignoreFirstMs: 0,
     mode: 'decide',
+    podsMode: 'decide',
     calibrations: {},
   },
   timings: {
@@ -131,7 +132,7 @@ export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote)
     policy,
     stableReplicas: 1,
     stableTemplateHash: '',
-    lockedObjectUids: {},
+    fieldOwners: {},
     originalRoutes: null,
     watchdog: null,
     bypassingObjects: [],

@@ -4,5 +4,5 @@ export { applyWithoutCanary } from './run/direct.ts';
 export { createWholeReleaseDriver } from './run/driver.ts';
 export { createWholeRelease, type WholeRelease } from './run/session.ts';
 export { buildCreateBeforeCanaryTask } from './tasks/early-objects.ts';
-export { repairFieldManagers } from './tasks/hand-over.ts';
+export { handChartObjectOver } from './tasks/hand-over.ts';
 export type { TaskContext } from './tasks/task.ts';

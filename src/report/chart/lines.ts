@@ -27,7 +27,7 @@ const listWatchedPeriods = ({ analysis }: Rollout, axis: ChartTimeAxis): readonl
 
 /** Draws the weights as steps. While no job ran the weight is unknown, because the watchdog may have reset it. */
 export const buildWeightLines = (rollout: Rollout, axis: ChartTimeAxis): readonly ChartLine[] => {
-  const { weightChanges = [] } = rollout.record;
+  const { weightChanges } = rollout.record;
   const canaryLines = listWatchedPeriods(rollout, axis).map(({ from, to }) => {
     let weight = weightChanges.findLast(({ at }) => at <= from)?.weight ?? 0;
     const points: ChartPoint[] = [[axis.toX(from), weight]];

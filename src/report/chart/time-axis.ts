@@ -33,9 +33,9 @@ const selectTimeUnit = (durationMs: Ms): readonly [name: string, ms: Ms] => {
   return durationMs < 3 * 3_600_000 ? ['Minutes', 60_000] : ['Hours', 3_600_000];
 };
 
-/** Returns null if no weight was recorded, as before the first step or in the state of an earlier version. */
+/** Returns null if no weight was recorded, as before the first step. */
 export const buildChartTimeAxis = (rollout: Rollout, now: Ms): ChartTimeAxis | null => {
-  const from = rollout.record.weightChanges?.[0]?.at;
+  const from = rollout.record.weightChanges[0]?.at;
   const to = findChartEnd(rollout, now);
   if (from === undefined || to - from < MIN_CHART_DURATION_MS) return null;
 

@@ -6,9 +6,9 @@ import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts
 import { installApplication, type WholeApp } from '../../sandbox/released-app.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
-import { buildCommandInputs, evictAppPods, LONG_TIMEOUT, waitMs } from '../harness/lifecycle.ts';
+import { evictAppPods, LONG_TIMEOUT, waitMs } from '../harness/lifecycle.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
-import { CHECKOUT_LOCK_NAME, expectStatus, readShopStableImage, startShopRelease } from '../harness/rollout-control.ts';
+import { expectStatus, readShopStableImage, startShopRelease } from '../harness/rollout-control.ts';
 import { GOOD_IMAGE, inShop, type ReleaseRun, type Shop, type StepInputs } from '../harness/shop.ts';
 
 const metadata = { name: 'checkout', namespace: 'shop' };
@@ -247,19 +247,5 @@ describe('ingress-nginx while stable has no ready pod', () => {
       expectStatus(release, 'rolled-back', 'stable-changed', 1);
       expect(getHeadline(release)).toContain('503');
       expect(release.summary).toMatch(/Traffic now.*503/);
-    }));
-
-  test('reports the outage even for a rollout that an older version of the action saved', () =>
-    inShopWithTraffic(SETUP, async (shop) => {
-      await shop.release({ ...INPUTS, until: 'promotion' }, LONG_TIMEOUT);
-      const stateConfigMap = shop.object('ConfigMap', CHECKOUT_LOCK_NAME);
-      const state = JSON.parse((stateConfigMap['data'] as { state: string }).state);
-      delete state.plan.capabilities.readyStableRequirement;
-      patchClusterObject(shop.cluster, stateConfigMap, { data: { state: JSON.stringify(state) } });
-      evictAppPods(shop, 'checkout', NEVER_MS);
-      const resume = await shop.release(buildCommandInputs('resume'), LONG_TIMEOUT);
-
-      expectStatus(resume, 'halted', 'stable-not-updated', 1);
-      expect(getHeadline(resume)).toContain('503');
     }));
 });

@@ -223,7 +223,7 @@ describe('objects whose earlier field managers are unknown', () => {
       await pauseAndAbort(shop, () => {
         const stored = shop.object('ConfigMap', CHECKOUT_LOCK_NAME);
         const data = stored['data'] as Record<string, string>;
-        const state = JSON.parse(data['state'] ?? '', (key, value) => (key === 'fieldOwners' ? undefined : value));
+        const state = JSON.parse(data['state'] ?? '', (key, value) => (key === 'fieldOwners' ? {} : value));
         shop.cluster.apply([{ ...stored, data: { ...data, state: JSON.stringify(state) } }]);
       });
 

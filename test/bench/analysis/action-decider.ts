@@ -67,6 +67,7 @@ const buildDefaultAnalysis = (calibration: Calibration): PlannedAnalysis => ({
   requireEvidence: null,
   ignoreFirstMs: 0,
   mode: 'decide',
+  podsMode: 'decide',
   calibrations: { [SIMULATED_ERROR_METRIC.name]: calibration },
 });
 
@@ -94,6 +95,7 @@ const INITIAL_PROGRESS: SimulatedProgress = {
     latencyBound: null,
     pending: { canary: null, stable: null },
     total: { canary: ZERO_COUNTS, stable: ZERO_COUNTS },
+    totalsBeforeStep: [],
     evidence: NO_EVIDENCE,
   },
 };

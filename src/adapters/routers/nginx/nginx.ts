@@ -62,8 +62,8 @@ const buildCanaryIngressAnnotations = (object: KubeObject): Readonly<Record<stri
 
 /**
  * An upstream that hashes by subsets keeps the weight that it was created with (v1.15.1,
- * rootfs/etc/nginx/lua/balancer/chashsubset.lua, sync). The annotation is removed with every weight, because an older
- * version of this action copied it to the canary Ingress.
+ * rootfs/etc/nginx/lua/balancer/chashsubset.lua, sync). A weight therefore takes effect only if the canary Ingress
+ * lacks this annotation.
  */
 const NO_SUBSET_HASHING: RouteFieldValue = [toNginxAnnotationPointer('upstream-hash-by-subset'), null];
 
@@ -83,10 +83,7 @@ const buildCanaryWeightFields: SiblingRouteAdapter['buildWeightFields'] = (share
   ];
 };
 
-/**
- * Reads the canary's share from its Ingress, taking `canary-weight-total` into account. Earlier versions of this action
- * wrote the total even for whole percentages.
- */
+/** Reads the canary's share from its Ingress, taking `canary-weight-total` into account. */
 const readCanaryIngressWeight: SiblingRouteAdapter['readCanaryWeight'] = (object) => {
   const weight = readNginxAnnotation(object, 'canary-weight') ?? '';
   const total = readNginxAnnotation(object, 'canary-weight-total');
@@ -208,7 +205,8 @@ const adjustCapabilitiesForTraefik: NonNullable<TrafficRouter['narrowCapabilitie
   target,
 ) => {
   const isTraefik = listExistingRoutes(cache, target).every(({ object }) => isServedByTraefik(object));
-  return isTraefik ? { ...capabilities, readyStableRequirement: null } : capabilities;
+  const { readyStableRequirement: _ofIngressNginx, ...withoutRequirement } = capabilities;
+  return isTraefik ? withoutRequirement : capabilities;
 };
 
 const routerWithPreview = withPreviewFields(nginxSiblingRouter, nginxPreviewFields);

@@ -17,9 +17,9 @@ export const MIN_ERROR_RATE_DIFFERENCE = 0.1;
  */
 const MIN_HOEFFDING_STATISTIC = 5;
 
-const NO_DIFFERENCE: RiskDifference = { weight: 0, sum: 0 };
+export const NO_DIFFERENCE: RiskDifference = { weight: 0, sum: 0 };
 
-export const addRiskDifference = ({ weight, sum }: RiskDifference, before = NO_DIFFERENCE): RiskDifference => ({
+export const addRiskDifference = ({ weight, sum }: RiskDifference, before: RiskDifference): RiskDifference => ({
   weight: before.weight + weight,
   sum: before.sum + sum,
 });
@@ -45,7 +45,7 @@ export const compareErrorRateWithLimit = ({ requests, failures }: RequestCounts,
  * none. An error rate at or below the user's `floor` never counts.
  */
 export const findObviousFailure = ({ starts }: Evidence, floor: number | null): EvidenceStart | null =>
-  starts.findLast(({ riskDifference: { weight, sum } = NO_DIFFERENCE, testedCounts }) => {
+  starts.findLast(({ riskDifference: { weight, sum }, testedCounts }) => {
     if (weight === 0 || testedCounts.failures <= (floor ?? 0) * testedCounts.requests) return false;
     const difference = sum / weight;
     return difference >= MIN_ERROR_RATE_DIFFERENCE && weight * difference ** 2 >= MIN_HOEFFDING_STATISTIC;

@@ -12,16 +12,14 @@ import type { AnalysisContext } from './scored-metric.ts';
 
 /** Records a test's totals before its first poll in a step. */
 export const markStepStartInTotals = (stream: EvidenceStream, step: number): EvidenceStream => {
-  const { totalsBeforeStep = [], total, evidence } = stream;
+  const { totalsBeforeStep, total } = stream;
   if (totalsBeforeStep.some((entry) => entry.step === step)) return stream;
-  // An earlier version of the action analysed this step, and did not record where it began.
-  if (evidence.starts.some((start) => start.startStep === step)) return stream;
   return { ...stream, totalsBeforeStep: [...totalsBeforeStep, { step, total }] };
 };
 
 /** Returns the analysed requests from a step on, or null if it is not known where that step began. */
 export const countRequestsSinceStep = (
-  { total, totalsBeforeStep = [] }: EvidenceStream,
+  { total, totalsBeforeStep }: EvidenceStream,
   step: number,
 ): CountsByVersion | null => {
   const before = totalsBeforeStep.find((entry) => entry.step === step)?.total;
@@ -47,7 +45,7 @@ export const selectShownCounts = (
   const warmUpNote =
     analysis.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(analysis.ignoreFirstMs)}` : '';
   const [firstStart] = stream.evidence.starts;
-  const firstStep = Math.min(firstStart?.startStep ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
+  const firstStep = Math.min(firstStart?.startStep ?? step, stream.totalsBeforeStep[0]?.step ?? step);
   const sinceStep = start === null || start === firstStart ? firstStep : start.startStep;
   const counts = countRequestsSinceStep(stream, sinceStep);
   const total = toReportedCountsByVersion(stream.total);

@@ -2,7 +2,7 @@
 
 import type { Evidence, EvidenceStart, RequestCounts } from '../../../base/model/evidence.ts';
 import { sumBy } from '../../../base/util/sums.ts';
-import { addRiskDifference, compareErrorRates, compareErrorRateWithLimit } from './backstop.ts';
+import { addRiskDifference, compareErrorRates, compareErrorRateWithLimit, NO_DIFFERENCE } from './backstop.ts';
 
 /** The new requests and failures of both versions over the same time range, from one poll. */
 export interface EvidenceObservation {
@@ -61,7 +61,7 @@ const createZeroArray = (template: readonly unknown[]): number[] => template.map
 
 export const NO_EVIDENCE: Evidence = {
   starts: [],
-  ceiling: { subject: [], reference: [] },
+  ceilingLogRatios: [],
   floorLogRatios: [],
   upperBoundLogRatios: createZeroArray(UPPER_BOUND_MULTIPLES),
   subject: ZERO_COUNTS,
@@ -113,7 +113,13 @@ export const updateEvidence = (
   // Each step starts a test of its own. A step beyond the planned ones would have no weight in the evidence score.
   const starts = [...evidence.starts];
   if (!starts.some(({ startStep }) => startStep === step) && starts.length < Math.max(1, settings.stepCount))
-    starts.push({ startStep: step, logRatios: [], testedCounts: ZERO_COUNTS, referenceCounts: ZERO_COUNTS });
+    starts.push({
+      startStep: step,
+      logRatios: [],
+      testedCounts: ZERO_COUNTS,
+      referenceCounts: ZERO_COUNTS,
+      riskDifference: NO_DIFFERENCE,
+    });
   const updateLimitTest = (logs: readonly number[], limit: number | null): readonly number[] =>
     limit === null
       ? []
@@ -131,7 +137,7 @@ export const updateEvidence = (
         riskDifference: addRiskDifference(difference, start.riskDifference),
       }),
     ),
-    ceiling: { ...evidence.ceiling, subject: updateLimitTest(evidence.ceiling.subject, ceiling) },
+    ceilingLogRatios: updateLimitTest(evidence.ceilingLogRatios, ceiling),
     floorLogRatios: updateLimitTest(evidence.floorLogRatios, floor),
     upperBoundLogRatios: addLogRatios(evidence.upperBoundLogRatios, upperBounds),
     subject: addRequestCounts(evidence.subject, subject),
@@ -250,8 +256,8 @@ export const scoreTotals = (subject: RequestCounts, reference: RequestCounts, se
  * if no ceiling is set. A separate test starts at each of the plan's `steps`, because the version may only exceed the
  * ceiling in a later step.
  */
-export const computeEvidenceOfExceedingCeiling = ({ ceiling }: Evidence, steps = 1): number =>
-  Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling.subject), steps), MAX_EVIDENCE_SCORE);
+export const computeEvidenceOfExceedingCeiling = ({ ceilingLogRatios }: Evidence, steps = 1): number =>
+  Math.min(combinePerStepScores(splitLogRatiosByStep(ceilingLogRatios), steps), MAX_EVIDENCE_SCORE);
 
 /**
  * Finds the step whose sequential test has the strongest evidence against the version under test. `against` selects the
@@ -263,11 +269,11 @@ export const findStepWithStrongestEvidence = (
   steps: number,
   against: 'reference' | 'ceiling',
 ): EvidenceStart | null => {
-  const { starts, ceiling } = evidence;
+  const { starts, ceilingLogRatios } = evidence;
   const { failures } = evidence.subject;
   const withAllFailures = starts.findLast(({ testedCounts }) => failures > 0 && testedCounts.failures === failures);
   if (withAllFailures !== undefined && withAllFailures !== starts[0]) return withAllFailures;
-  const logs = against === 'ceiling' ? splitLogRatiosByStep(ceiling.subject) : starts.map((start) => start.logRatios);
+  const logs = against === 'ceiling' ? splitLogRatiosByStep(ceilingLogRatios) : starts.map((start) => start.logRatios);
   const contributions = logs.map((startLogs, index) => getStepWeight(index, steps) * mixLikelihoodRatios(startLogs));
   return starts[contributions.indexOf(Math.max(...contributions))] ?? null;
 };

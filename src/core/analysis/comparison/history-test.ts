@@ -47,7 +47,7 @@ export const checkAgainstHistory: Check = (rollout, spec, metric) => {
 
   const step = rollout.record.steps.length - 1;
   // A recheck may have started the evidence again.
-  const firstStep = stream.totalsBeforeStep?.[0]?.step ?? 0;
+  const firstStep = stream.totalsBeforeStep[0]?.step ?? 0;
   const shown = countRequestsSinceStep(stream, firstStep) ?? toReportedCountsByVersion(stream.total);
   let period = step > 0 ? ' over all steps' : describePartOfStep(shown, metric.step, step);
   if (firstStep > 0 && getLastRecheckEnd(rollout) > 0) period = ' since the recheck';

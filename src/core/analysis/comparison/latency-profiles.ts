@@ -62,7 +62,13 @@ const decaySettledProfile = (settled: RouteCounts, elapsedMs: Ms): RouteCounts =
     : scaleRouteCounts(settled, Math.max(minFactor, 0.5 ** (elapsedMs / SETTLED_HALF_LIFE_MS)));
 };
 
-const NO_PROFILES: LatencyProfiles = { decayedCounts: {}, updatedAt: 0, allCounts: {}, settledCounts: {} };
+const NO_PROFILES: LatencyProfiles = {
+  decayedCounts: {},
+  updatedAt: 0,
+  allCounts: {},
+  settledCounts: {},
+  meanLatencyLogEvidence: {},
+};
 
 /**
  * Estimates the latency spread by placing each request in the middle of its histogram bucket. Without `_sum`, the mean
@@ -150,7 +156,7 @@ export const updateLatencyProfiles = (
   history: RouteCounts,
 ): LatencyProfiles =>
   pairs.reduce((profiles, { subject, reference, to }) => {
-    const { decayedCounts, updatedAt, allCounts, settledCounts, meanLatencyLogEvidence = {} } = profiles;
+    const { decayedCounts, updatedAt, allCounts, settledCounts, meanLatencyLogEvidence } = profiles;
     const profile = {
       ...buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history),
       [toCountKey(WARM_UP_KEY, '')]: getRouteCount(subject.counts, WARM_UP_KEY, ''),
@@ -226,7 +232,7 @@ const MAX_LOG_ODDS = 27;
  * Returns the evidence score for a higher mean latency. All routes together and single routes each have half the
  * weight.
  */
-export const computeMeanLatencyScore = ({ meanLatencyLogEvidence = {} }: LatencyProfiles): number => {
+export const computeMeanLatencyScore = ({ meanLatencyLogEvidence }: LatencyProfiles): number => {
   const logs = Object.values(meanLatencyLogEvidence);
   if (logs.length === 0) return 1;
   const toScore = (log: number): number => Math.exp(Math.min(MAX_LOG_ODDS, log));

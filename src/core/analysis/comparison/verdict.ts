@@ -348,6 +348,7 @@ const EMPTY_STREAM: EvidenceStream = {
   latencyBound: null,
   pending: { stable: null, canary: null },
   total: { stable: ZERO_COUNTS, canary: ZERO_COUNTS },
+  totalsBeforeStep: [],
   evidence: NO_EVIDENCE,
 };
 

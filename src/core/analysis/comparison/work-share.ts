@@ -70,7 +70,7 @@ const FLAT_COUNT = { factor: 1.1, extraRequests: 2 } as const;
 /** Each pod's part of the weight must have risen, and its share of the counts fallen behind, by this factor. */
 const MIN_FALL_BEHIND_WEIGHT = 1.5;
 
-const countPerPodMinute = ({ canary, canaryPodMs = 0 }: StepTraffic): number => (60_000 * canary) / canaryPodMs;
+const countPerPodMinute = ({ canary, canaryPodMs }: StepTraffic): number => (60_000 * canary) / canaryPodMs;
 
 /** True if the canary's counts in a step are so low that they may all be probes. */
 export const mayBeOnlyProbes = (step: StepTraffic): boolean => countPerPodMinute(step) <= MAX_PROBES_PER_MINUTE;
@@ -87,7 +87,7 @@ export const describeCountsOfProbes = (rollout: Rollout, { traffic }: MetricStat
   if (plan.capabilities.splitUnit === 'pods' || !hasOnlyUsers || !doCountsFollowWeight(rollout)) return null;
   if (!first?.canaryPodMs || !last?.canaryPodMs || last.ms < 2 * plan.timings.counterIntervalMs) return null;
 
-  const getWeightPerPod = ({ step, ms, canaryPodMs = 0 }: StepTraffic): number =>
+  const getWeightPerPod = ({ step, ms, canaryPodMs }: StepTraffic): number =>
     ((plan.steps[step]?.weight ?? 0) * ms) / canaryPodMs;
   if (getWeightPerPod(last) < MIN_FALL_BEHIND_WEIGHT * getWeightPerPod(first)) return null;
   const flatCount = (first.canary * last.canaryPodMs) / first.canaryPodMs;

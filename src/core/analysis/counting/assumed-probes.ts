@@ -85,7 +85,7 @@ export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors):
 
 /** False if the route sent the version no traffic between two scrapes, so that its probes cannot have been users. */
 export const mayHaveHadTraffic = (
-  { plan, record: { weightChanges = [] }, analysis, traffic: { desired } }: Rollout,
+  { plan, record: { weightChanges }, analysis, traffic: { desired } }: Rollout,
   version: VersionRole,
   { from, to }: ScrapeReading,
 ): boolean => {

@@ -20,7 +20,7 @@ const MIN_REQUESTS_MARGIN = 1.25;
  * if the rate is not known yet.
  */
 const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, shareMs }: MetricState): number | null => {
-  if (shareMs === undefined || shareMs.stable === 0) {
+  if (shareMs.stable === 0) {
     const { history } = getMetricCalibration(plan.analysis, name);
     return history === null ? null : history.requestsPerSecond / 1000;
   }

@@ -52,6 +52,7 @@ export const createSequentialTestState = (latencyBound: number | null): Evidence
   latencyBound,
   pending: { stable: null, canary: null },
   total: ZERO_COUNTS_BY_VERSION,
+  totalsBeforeStep: [],
   evidence: NO_EVIDENCE,
 });
 

@@ -29,7 +29,7 @@ export const updateObservedTrafficShare = (metric: MetricState, gaps: readonly C
     ...metric,
     share: { stable: share.stable + pendingShare.stable, canary: share.canary + pendingShare.canary },
     shareScrapes: shareScrapes + pendingShare.scrapes,
-    shareMs: shareMs && { stable: shareMs.stable + durationMs.stable, canary: shareMs.canary + durationMs.canary },
+    shareMs: { stable: shareMs.stable + durationMs.stable, canary: shareMs.canary + durationMs.canary },
     pendingShare: NO_PENDING_SHARE,
   };
 };

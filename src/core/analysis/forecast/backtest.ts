@@ -149,7 +149,7 @@ const findStepOfSlot = ({ steps, pollIntervalMs }: BacktestPlan, index: number):
 
 /** The score is a mean of likelihood ratios, so the analysis can be skipped while none of them reaches a threshold. */
 const isSuspect = (evidence: Evidence, { analysis }: BacktestPlan): boolean => {
-  const logs = [...evidence.starts.flatMap(({ logRatios }) => logRatios), ...evidence.ceiling.subject];
+  const logs = [...evidence.starts.flatMap(({ logRatios }) => logRatios), ...evidence.ceilingLogRatios];
   return Math.max(...logs) >= Math.log(analysis.holdOdds) || findObviousFailure(evidence, null) !== null;
 };
 

@@ -57,7 +57,7 @@ const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
   return {
     ...evidence,
     starts: evidence.starts.map((start) => ({ ...start, logRatios: scaleLogs(start.logRatios) })),
-    ceiling: { ...evidence.ceiling, subject: scaleLogs(evidence.ceiling.subject) },
+    ceilingLogRatios: scaleLogs(evidence.ceilingLogRatios),
     floorLogRatios: scaleLogs(evidence.floorLogRatios),
     upperBoundLogRatios: scaleLogs(evidence.upperBoundLogRatios),
   };

@@ -81,7 +81,7 @@ const measurePodTrend = (periods: readonly PodPeriod[]): PodTrend => {
 export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
   const newPods = listLivePods(metric).filter(([name, periods]) => {
     const { age = 0, from = 0 } = periods.at(-1) ?? {};
-    return age < 2 * FIRST_REQUESTS || from - (metric.podAges?.progressByPod?.[name]?.since ?? 0) < MAX_WARM_UP_WAIT_MS;
+    return age < 2 * FIRST_REQUESTS || from - (metric.podAges?.progressByPod[name]?.since ?? 0) < MAX_WARM_UP_WAIT_MS;
   });
   if (newPods.length === 0)
     return (metric.podHistory?.unrated.length ?? 0) > 0 ? { trend: 'unknown', factor: 1 } : null;

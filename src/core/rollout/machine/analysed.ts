@@ -48,7 +48,7 @@ const hasCanaryLogged = (rollout: Rollout): boolean => {
 /** Returns null if the canary of this Deployment was analysed. */
 export const findWhyNotAnalysed = (rollout: Rollout): NotAnalysedCause | null => {
   const { plan, checks, analysis, reason, record, controllerState } = rollout;
-  if (record.findings?.some(({ rule }) => rule === 'flagger-skip-analysis')) return 'skip-analysis';
+  if (record.findings.some(({ rule }) => rule === 'flagger-skip-analysis')) return 'skip-analysis';
   if (controllerState?.status.checks.some(({ verdict }) => verdict !== 'ignored')) return null;
   const plannedCause = findWhyPlanCannotAnalyse(plan);
   if (plannedCause !== null) return plannedCause;

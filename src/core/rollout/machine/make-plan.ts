@@ -48,8 +48,7 @@ export interface PlanInputs {
   readonly stableReplicas: number;
   readonly stableTemplateHash: string;
   readonly fromImages: Plan['fromImages'];
-  readonly lockedObjectUids: Plan['lockedObjectUids'];
-  readonly fieldOwners?: Plan['fieldOwners'];
+  readonly fieldOwners: Plan['fieldOwners'];
   readonly originalRoutes: Json;
   /**
    * The scrape interval of the metrics provider. It is null if there are no metrics, or if it could not be determined.
@@ -124,8 +123,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
     stableReplicas: inputs.stableReplicas,
     ...(spec.releasedReplicas !== undefined && { releasedReplicas: spec.releasedReplicas }),
     stableTemplateHash: inputs.stableTemplateHash,
-    lockedObjectUids: inputs.lockedObjectUids,
-    ...(inputs.fieldOwners !== undefined && { fieldOwners: inputs.fieldOwners }),
+    fieldOwners: inputs.fieldOwners,
     originalRoutes: inputs.originalRoutes,
     timings: computePlanTimings(spec, inputs),
     analysis: buildPlannedAnalysis(spec.analysis, inputs),

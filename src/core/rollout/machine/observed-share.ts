@@ -39,9 +39,6 @@ const findTrafficShareMetric = (rollout: Rollout): MetricState | undefined => li
  * because, in a short step, one version may have been counted for a scrape longer than the other.
  */
 const computeCanaryShareOfRequestRate = ({ share, shareMs }: MetricState): number | null => {
-  // A state saved by an earlier version of the action does not record for how long each version's requests were
-  // counted. The share is then computed from counts instead of rates.
-  if (shareMs === undefined) return share.canary / (share.canary + share.stable);
   if (shareMs.canary === 0 || shareMs.stable === 0) return null;
   const canaryRate = share.canary / shareMs.canary;
   const stableRate = share.stable / shareMs.stable;
@@ -95,7 +92,7 @@ const computeCanaryShareLowerBound = (rollout: Rollout, state: MetricState): num
 const STICKY_CLIENT = { rps: 2, minShare: 0.08, maxShare: 0.4 } as const;
 
 const computeRequestsPerSecond = ({ share, shareMs }: MetricState): number =>
-  (1000 * (share.canary + share.stable)) / Math.max(1, shareMs?.canary ?? 0, shareMs?.stable ?? 0);
+  (1000 * (share.canary + share.stable)) / Math.max(1, shareMs.canary, shareMs.stable);
 
 const estimateStickyClientShare = (state: MetricState): number =>
   Math.min(

@@ -25,11 +25,8 @@ import { CANARY_FAILURE_CODES } from './held-canary.ts';
  */
 const POD_POLL_INTERVAL_MS = { allReady: 60_000, someUnready: 10_000 } as const;
 
-const isPodAnalysisActive = ({ plan, phase, promotion, analysis }: Rollout): boolean =>
-  plan.analysis.podsMode !== undefined &&
-  !isControlDeployed(analysis) &&
-  !isWithdrawingCanary({ phase }) &&
-  promotion.committedAt === null;
+const isPodAnalysisActive = ({ phase, promotion, analysis }: Rollout): boolean =>
+  !isControlDeployed(analysis) && !isWithdrawingCanary({ phase }) && promotion.committedAt === null;
 
 export const withPodPollDue = (rollout: Rollout): Rollout =>
   rollout.analysis.pods === undefined
@@ -40,8 +37,7 @@ export const withPodPollDue = (rollout: Rollout): Rollout =>
  * True while the canary is rolled back for a failure that an OOM kill could explain. Failed requests and a Deployment
  * without ready pods can be seen before the pod's status is.
  */
-const mayOomKillExplainRollback = ({ plan, phase, reason, analysis }: Rollout): boolean =>
-  plan.analysis.podsMode !== undefined &&
+const mayOomKillExplainRollback = ({ phase, reason, analysis }: Rollout): boolean =>
   !isControlDeployed(analysis) &&
   phase === 'rolling-back' &&
   reason !== null &&

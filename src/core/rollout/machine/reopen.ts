@@ -4,7 +4,6 @@ import { isTerminalPhase, type OpenPhase, type Rollout, type UnanalysedPeriod } 
 import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
-import { withImageDigests } from '../../../base/stored/earlier-versions.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { withoutRecentScrapes, withUncountedGap } from '../../analysis/samples.ts';
 import { canUndoPromotion } from './commands.ts';
@@ -33,7 +32,7 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
     cursors: {},
     nextQueryAt: now,
   }));
-  let rollout = updateRollout(withHaltReason(withImageDigests({ ...saved, record })), {
+  let rollout = updateRollout(withHaltReason({ ...saved, record }), {
     phase,
     stage: createStageState(saved.stage.name, now),
     reason: shouldKeepSavedReason(saved, phase) ? saved.reason : null,

@@ -30,7 +30,7 @@ export const createInitialRollout = (plan: Plan, now: Ms): Rollout => {
       unanalysedPeriods: [],
       bypassedRequests: null,
     },
-    record: { steps: [], startedAt: now, finishedAt: null, warnings: [] },
+    record: { steps: [], weightChanges: [], startedAt: now, finishedAt: null, warnings: [], findings: [] },
     checks: {},
     control: {
       waits: [],

@@ -13,5 +13,5 @@ export const listRolloutTrafficWarnings = (rollout: Rollout): readonly SavedFind
   // An analysed canary has shown that its pods listen on the port.
   const isUntestedPort = ({ rule, where }: SavedFinding): boolean =>
     rule === 'service-port-lost' && where === `Service ${namespace}/${service}` && findWhyNotAnalysed(rollout) !== null;
-  return (rollout.record.findings ?? []).filter((finding) => isAboutTrafficPath(finding) || isUntestedPort(finding));
+  return rollout.record.findings.filter((finding) => isAboutTrafficPath(finding) || isUntestedPort(finding));
 };

@@ -17,7 +17,7 @@ export const describeBrokenPathToStable = (
   const stable = cache.get(createObjectRef(DEPLOYMENT, namespace, target.deployment));
   if (target.wholeRelease !== undefined || service === null || stable === null) return null;
   // The user has already been told, and may have overridden the rule with `allow`.
-  if (record.findings?.some(({ rule }) => rule === 'stable-unreachable')) return null;
+  if (record.findings.some(({ rule }) => rule === 'stable-unreachable')) return null;
   const serviceRef = createObjectRef(SERVICE, namespace, service);
   if (!cache.objects.has(toCacheKey(serviceRef))) return null;
 

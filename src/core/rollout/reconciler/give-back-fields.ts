@@ -51,7 +51,7 @@ export const giveBackFields = async (
   const stableKey = toCacheKey(workload.getStableRef(target.namespace, target.deployment));
   const notes: string[] = [];
   const problems = await mapInBatches(listBorrowedObjects(workload, target), async (ref) => {
-    const recorded = fieldOwners?.[toCacheKey(ref)] ?? [];
+    const recorded = fieldOwners[toCacheKey(ref)] ?? [];
     // A released image must not go to the `kubectl set image` of an earlier hotfix, with which the team would conflict.
     const isReleased = phase === 'promoting' && !promotion.isUndoing && toCacheKey(ref) === stableKey;
     const owners = isReleased ? recorded.filter(isDeployToolEntry) : recorded;

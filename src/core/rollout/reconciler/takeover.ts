@@ -12,7 +12,6 @@ import type { Until } from '../../../base/model/spec.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import type { StateStore } from '../../../base/ports/state-store.ts';
-import { withNeedsReadyStable } from '../../../base/stored/earlier-versions.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { combineMembers } from '../machine/group/view.ts';
 import type { Failover } from '../machine/phases/failover.ts';
@@ -79,7 +78,7 @@ export interface TakeoverRefusal {
   readonly declineReason: string;
 }
 
-type TakeoverInput = Pick<JobDependencies, 'holder' | 'clock' | 'routers'> & { readonly store: StateStore };
+type TakeoverInput = Pick<JobDependencies, 'holder' | 'clock'> & { readonly store: StateStore };
 
 /**
  * Takes over a rollout that another run left open. It acquires the lock, loads the state, and marks all of the
@@ -110,8 +109,7 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
     await releaseLockOnce('keep');
     return { kind: 'failed', why: `The state of an earlier rollout is unusable: ${saved.why}`, canRetry: false };
   }
-  const router = input.routers.find(({ name }) => name === saved.rollout.plan.target.router);
-  const rollout = withNeedsReadyStable(saved.rollout, router?.capabilities);
+  const { rollout } = saved;
   const decision = decideOptions(rollout);
   if ('declineReason' in decision) {
     await releaseLockOnce('keep');

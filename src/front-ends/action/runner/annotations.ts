@@ -85,7 +85,7 @@ const USE_APPLY_ADVICE = 'To release the whole file, use `apply` instead of `man
  */
 const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
   if (!['promoted', 'passed', 'paused'].includes(getOutcomeStatus(outcome))) return [];
-  const rolloutFindings = outcome.kind === 'finished' ? (outcome.rollout.record.findings ?? []) : [];
+  const rolloutFindings = outcome.kind === 'finished' ? outcome.rollout.record.findings : [];
   const findings = outcome.kind === 'first-release' ? outcome.findings : rolloutFindings;
   return findings.filter((finding): finding is typeof finding & { readonly rule: RuleId } =>
     UNRELEASED_CHANGE_RULES.includes(finding.rule),

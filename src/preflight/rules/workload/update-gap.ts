@@ -140,7 +140,7 @@ const describeImpactOfStableDowntime = (plan: Plan, gap: AvailabilityGap, allow:
   }
   const entry = allowedEntry === undefined && acceptsDowntime ? DOWNTIME_ALLOWANCE : gap.allowEntry;
   const requirement = plan.capabilities.readyStableRequirement;
-  if (requirement != null)
+  if (requirement !== undefined)
     return {
       text: `${describeStableRequirement(requirement)}. Pre-flight cannot read that setting.`,
       ...((allowedEntry !== undefined || acceptsDowntime) && { allow: entry }),

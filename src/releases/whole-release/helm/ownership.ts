@@ -9,24 +9,15 @@ import type { KubeObject, ManagedFieldsEntry, WriteRequest } from '../../../base
 import { getObjectAnnotation } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { FieldConflict } from '../../../base/ports/cluster.ts';
+import { isMisnamedOwnEntry, lacksFieldManager } from '../../../base/stored/upgrade/field-managers.ts';
 import { parseJsonObject } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
-import {
-  buildCreateRequest,
-  buildMergePatchRequest,
-  CREATED_BY_ANNOTATION,
-  withAddedAnnotations,
-} from '../objects/apply.ts';
+import { buildCreateRequest, buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
 import { reduceObjectToFieldNames, threeWayMerge, withoutServerSetFields } from '../objects/merge.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 
 /** Helm uses the name of its binary as its field manager. */
 const HELM_MANAGER = 'helm';
-/**
- * On the first server-side apply of an object without `managedFields`, the API server assigns all its fields to this
- * manager.
- */
-const UNKNOWN_MANAGER = 'before-first-apply';
 
 export const HELM_RELEASE_NAME_ANNOTATION = 'meta.helm.sh/release-name';
 
@@ -97,28 +88,9 @@ export const buildWriteRequestAsHelmFieldManager = (
   return request && { ...request, manager: HELM_MANAGER };
 };
 
-/**
- * True if the action created this object before a canary started. An earlier version of the action (commit bbafa646)
- * cleared the `managedFields` of these objects.
- */
-const wasCreatedBeforeCanary = (live: KubeObject): boolean =>
-  getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== undefined;
-
 /** True for a manager under which the action's own writes to this object are recorded. */
 const isOwnManager = (live: KubeObject, entry: ManagedFieldsEntry): boolean =>
-  isOwnFieldsEntry(entry) || (entry.manager === UNKNOWN_MANAGER && wasCreatedBeforeCanary(live));
-
-/**
- * True if an earlier version of the action left the object's `managedFields` in a state in which Helm 4 cannot change
- * it.
- */
-export const needsManagedFieldsRepair = (live: KubeObject): boolean => {
-  const { managedFields = [] } = live.metadata;
-  return (
-    wasCreatedBeforeCanary(live) &&
-    (managedFields.length === 0 || managedFields.some(({ manager }) => manager === UNKNOWN_MANAGER))
-  );
-};
+  isOwnFieldsEntry(entry) || isMisnamedOwnEntry(live, entry);
 
 export const isHelmFieldsEntry = ({ manager }: ManagedFieldsEntry): boolean => manager === HELM_MANAGER;
 
@@ -129,7 +101,7 @@ export const giveChartFieldsToOwners = (
 ): readonly ManagedFieldsEntry[] => {
   const entries = giveFieldsToOwners(live, owners);
   const otherEntries = entries.filter((entry) => !isOwnManager(live, entry));
-  if (otherEntries.length > 0 || (entries.length === 0 && !needsManagedFieldsRepair(live))) return otherEntries;
+  if (otherEntries.length > 0 || (entries.length === 0 && !lacksFieldManager(live))) return otherEntries;
   // If no other field manager remains, Helm is listed as the owner of a label that it always sets, because
   // `managedFields` must not become empty.
   const fieldsV1 = { 'f:metadata': { 'f:labels': { [`f:${MANAGED_BY_LABEL}`]: {} } } };

@@ -7,25 +7,18 @@ export interface HelmRelease {
   readonly hooks: readonly UnknownRecord[];
   /** The user-supplied values that Helm stores with the revision. */
   readonly config: UnknownRecord;
-  /**
-   * The chart's metadata, values and files, as Helm prints them. An earlier version of the action (commit bbafa646)
-   * computed a release's digest from them. They are kept to recognise a rollout that this earlier version started.
-   */
+  /** The chart's metadata, values and files, as Helm prints them. */
   readonly chartContent: UnknownRecord;
   readonly isServerSide: boolean;
 }
 
 export const parseHelmRelease = (stdout: string): HelmRelease => {
   const { manifest, hooks, chart, config, apply_method } = asRecord(parseHelmJsonOutput(stdout));
-  const { metadata, values, templates, files } = asRecord(chart);
-  // Only the name and content of each chart file are kept. Helm 4 also prints the modification time, which would give
-  // each checkout of the same chart a different digest.
-  const contents = [...asArray(templates), ...asArray(files)].map(asRecord).map(({ name, data }) => [name, data]);
   return {
     manifest: asString(manifest) ?? '',
     hooks: asArray(hooks).map(asRecord),
     config: asRecord(config),
-    chartContent: { metadata, values, contents, config },
+    chartContent: asRecord(chart),
     isServerSide: apply_method === 'ssa',
   };
 };

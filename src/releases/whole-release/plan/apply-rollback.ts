@@ -7,6 +7,7 @@ import { workloadReadsConfig } from '../../../base/kube/workloads.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../../base/model/whole-release.ts';
+import { wereSecretsRecorded } from '../../../base/stored/upgrade/previous-annotations.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -84,10 +85,7 @@ const listDeploymentsReleasedApart = (
     .filter((name) => record.group?.includes(name) || !wasWritten(name));
 };
 
-/**
- * Rejects a rollback that would start the earlier version without one of its Secrets. Version 1.0.0 recorded no
- * Secrets, so after one of its releases it is enough that the Secret exists.
- */
+/** Rejects a rollback that would start the earlier version without one of its Secrets. */
 const checkUnknownObjects = (
   { spec }: PlanningContext,
   record: ReleaseRecord,
@@ -102,7 +100,7 @@ const checkUnknownObjects = (
       const message = `${where} has no earlier ReplicaSet, and no rollback record`;
       report('rollback-no-revision', { where, message, advice });
     }
-    const isLost = ref.kind === 'Secret' && (live === null || record.rollbackRecords !== undefined);
+    const isLost = ref.kind === 'Secret' && (live === null || wereSecretsRecorded(record));
     if (!isLost || !restored.some((workload) => workloadReadsConfig(workload, ref))) continue;
     const message = `The earlier version reads Secret ${ref.name}, whose earlier content is not on record`;
     report('rollback-secret-unknown', { where: 'command', message, advice, allow: `Secret/${ref.name}` });

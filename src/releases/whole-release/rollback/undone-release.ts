@@ -8,7 +8,7 @@ import { createListRef, type ObjectRef, toCacheKey } from '../../../base/kube/re
 import { getWorkloadPodTemplate, listWorkloadImages, withWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { RecordedRelease, ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { CallResult } from '../../../base/ports/cluster.ts';
-import { readPreviousManifest } from '../../../base/stored/previous-annotations.ts';
+import { readPreviousManifest } from '../../../base/stored/upgrade/previous-annotations.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { findPreviousReplicaSet } from '../../../core/workloads/new-version.ts';
@@ -101,7 +101,7 @@ const readUndoneRelease = async (context: TaskContext): Promise<TaskInput<Undone
     if (plan.haltMessage !== undefined) return ok({ wholeRelease, stable, record, rollbackEntries: [] });
     return problem(createTaskFailure('release-incomplete', 'The rollback record was deleted during the rollback'));
   }
-  const record = { via: plan.via, digest, changes: [], ...(plan.keyOwner && { keyOwner: plan.keyOwner }) };
+  const record = { via: plan.via, digest, changes: [], ...(plan.group && { group: plan.group }) };
   return ok({ wholeRelease, stable, record, rollbackEntries: [] });
 };
 

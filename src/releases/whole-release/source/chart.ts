@@ -2,6 +2,7 @@ import { createFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { listWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { GeneratedDocument, PlannedMigration, WholeReleaseSpec } from '../../../base/model/whole-release.ts';
+import { listChartDigestAliases } from '../../../base/stored/upgrade/chart-digests.ts';
 import { asArray, asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
@@ -151,7 +152,13 @@ export const loadHelmChart = async (
   return ok({
     ...parsed.value,
     digest: computeReleaseDigest([args, inputs.value.digest, images, files]),
-    legacyDigest: computeReleaseDigest([args, release.chartContent, images, files]),
+    digestAliases: listChartDigestAliases({
+      args,
+      chart: release.chartContent,
+      config: release.config,
+      images,
+      migrations: files,
+    }),
   });
 };
 

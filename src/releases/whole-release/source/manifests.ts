@@ -37,11 +37,8 @@ export interface RenderedChart {
 
 export interface ReleaseSource {
   readonly digest: string;
-  /**
-   * The chart's digest as an earlier version of the action (commit bbafa646) computed it. The digest is needed to
-   * recognise a rollout that this earlier version started.
-   */
-  readonly legacyDigest?: string;
+  /** The other digests under which the same release may be stored. */
+  readonly digestAliases?: readonly string[];
   /** The release's objects, excluding the migrations. */
   readonly objects: readonly KubeObject[];
   /** The migrations. A saved plan refers to them by their position in this list. */
@@ -56,9 +53,9 @@ export const computeReleaseDigest = (content: unknown): string =>
   createHash('sha256').update(toCanonicalJson(content)).digest('hex').slice(0, 16);
 
 export const hasSameReleaseDigest = (
-  source: Partial<Pick<ReleaseSource, 'digest' | 'legacyDigest'>>,
+  source: Partial<Pick<ReleaseSource, 'digest' | 'digestAliases'>>,
   digest: string | undefined,
-): boolean => digest !== undefined && (digest === source.digest || digest === source.legacyDigest);
+): boolean => digest !== undefined && [source.digest, ...(source.digestAliases ?? [])].includes(digest);
 
 /** Lists the objects in the release's manifest, including the Jobs that `migrations` names. */
 export const listManifestObjects = ({
@@ -253,7 +250,7 @@ export const loadManifests = async (
   if (!readResult.ok) return readResult;
   const splitResult = await separateMigrationJobsFromObjects(reader, spec, readResult.value, {});
   if (!splitResult.ok) return splitResult;
-  // The digest is computed first, so that it equals that of a rollout which an earlier version of the action left open.
+  // The digest is stored, so what it covers must not change: the objects before annotated Jobs become migrations.
   const digest = computeReleaseDigest(splitResult.value);
   return ok(withAnnotatedJobsAsMigrations({ ...splitResult.value, digest }, spec));
 };

@@ -16,12 +16,11 @@ import {
   giveChartFieldsToOwners,
   HELM_RELEASE_NAME_ANNOTATION,
   isHelmFieldsEntry,
-  needsManagedFieldsRepair,
   selectRemainingFieldConflicts,
 } from '../helm/ownership.ts';
 import { readCreatingRolloutId } from '../objects/apply.ts';
 import { listOwnFieldsAsKubectl } from '../objects/managed-fields.ts';
-import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
+import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
 import { createTaskFailure, TASK_DONE, type Task, type TaskResult, toTaskError } from './result.ts';
@@ -34,7 +33,7 @@ import type { TaskContext } from './task.ts';
 const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: boolean): Promise<TaskResult> => {
   const { wholeRelease, plan, memberPlans } = context;
   const key = toCacheKey(ref);
-  const recorded = [plan, ...memberPlans].find(({ fieldOwners }) => fieldOwners?.[key])?.fieldOwners?.[key] ?? [];
+  const recorded = [plan, ...memberPlans].find(({ fieldOwners }) => fieldOwners[key])?.fieldOwners[key] ?? [];
   const buildEntries = (live: KubeObject): readonly ManagedFieldsEntry[] => {
     const isLeftToHelm =
       plan.isDeployedByOtherTool && getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION) !== undefined;
@@ -127,18 +126,8 @@ export const resolveFieldConflicts = async (
   return TASK_DONE;
 };
 
-/**
- * Removes the field manager that an earlier version of the action left on a chart's objects. Failures are ignored,
- * because the next release tries again.
- */
-export const repairFieldManagers = async (
-  cluster: Cluster,
-  items: readonly PlannedObject[],
-  log: (text: string) => void,
-): Promise<void> => {
-  await mapInBatches(items, async ({ ref, live }) => {
-    if (live === null || !needsManagedFieldsRepair(live)) return;
-    if ((await updateManagedFields(cluster, ref, giveChartFieldsToOwners, createApiTimeout())) === null)
-      log(`Repaired the field managers that an earlier version left on ${formatObjectName(ref)}`);
-  });
+/** Gives the action's fields of a chart's object to Helm. Returns the object's name, or null if that failed. */
+export const handChartObjectOver = async (cluster: Cluster, ref: ObjectRef): Promise<string | null> => {
+  const problem = await updateManagedFields(cluster, ref, giveChartFieldsToOwners, createApiTimeout());
+  return problem === null ? formatObjectName(ref) : null;
 };

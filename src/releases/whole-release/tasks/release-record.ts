@@ -126,8 +126,6 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
     ...(helm && { helmAttempts: [...new Set([...(earlier?.helmAttempts ?? []), ...ownRevisions])] }),
     ...(keptConfig !== undefined && { keptConfig }),
     ...(context.plan.group !== undefined && { group: context.plan.group }),
-    // A release that version 1.0.0 began has annotations that need its key.
-    ...(context.plan.keyOwner !== undefined && { keyOwner: context.plan.keyOwner }),
     ...(untested !== undefined && { untested }),
     ...(staleReaders !== undefined && { staleReaders }),
     ...(previousBuilds !== undefined && { previousBuilds }),

@@ -119,7 +119,7 @@ export const buildBenchPlan = async (scenario: Scenario, provider: MetricsProvid
       revertWaitMs: 0,
       readsPerPoll: 1,
       smokeTests: [],
-      lockedObjectUids: {},
+      fieldOwners: {},
       originalRoutes: null,
     },
     ...{ stableReplicas: scenario.replicas ?? 3, stableTemplateHash: '', fromImages: [] },

@@ -1,14 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import {
-  isRollingBackOrNoOpDescription,
-  parseFailedStatus,
-  withoutDeploymentPrefix,
-} from '../../../../src/adapters/github/status-text.ts';
+import { parseCommitStatus } from '../../../../src/adapters/github/status.ts';
+import { isRollingBackOrNoOpDescription, parseFailedStatus } from '../../../../src/adapters/github/status-text.ts';
 import { formatCommitStatusDescription } from '../../../../src/report/headline.ts';
 import { ALL_NOTIFICATION_FIXTURES } from '../notifiers/fixtures.ts';
 
 const classifyStatusDescription = (description: string): string => {
-  const text = withoutDeploymentPrefix(description);
+  const { text } = parseCommitStatus({ description });
   return isRollingBackOrNoOpDescription(text) ? 'interim' : parseFailedStatus(text);
 };
 

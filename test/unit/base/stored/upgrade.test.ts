@@ -1,5 +1,5 @@
-// Checks that an upgrade loses nothing of what released versions stored. No test here names a key of the current
-// version, so a change of the model needs only a step in src/base/stored/upgrade/, or an entry in DELETED_KEYS.
+// Checks that an upgrade loses nothing of what released versions stored. No test here lists the keys of the
+// current version, so a change of the model needs only a step in src/base/stored/upgrade/, or an entry in DELETED_KEYS.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -7,10 +7,13 @@ import { describe, expect, test } from 'vitest';
 import { deserialiseState, serialiseState } from '../../../../src/adapters/state/saved-group.ts';
 import { parseLastReleaseAnnotation } from '../../../../src/base/kube/last-release.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
-import { rolloutSchema } from '../../../../src/base/model/rollout.ts';
+import { type Rollout, rolloutSchema } from '../../../../src/base/model/rollout.ts';
+import { findStableRequirement } from '../../../../src/base/model/serving.ts';
 import { parseStoredRollout, STATE_VERSION } from '../../../../src/base/stored/rollout.ts';
 import { upgradeReleaseNote, upgradeState } from '../../../../src/base/stored/upgrade/state.ts';
 import type { UnknownRecord } from '../../../../src/base/util/shape.ts';
+import { countRequestsSinceStep } from '../../../../src/core/analysis/comparison/counted-requests.ts';
+import { hasHaltedAfterCleanup } from '../../../../src/core/rollout/status.ts';
 import { buildNotePatch, noteSchema, readReleaseNote } from '../../../../src/releases/controllers/release-note.ts';
 import { parseReleaseRecord } from '../../../../src/releases/whole-release/objects/record.ts';
 import { listReleasedSnapshots } from '../../../released/snapshot.ts';
@@ -24,6 +27,12 @@ const DELETED_KEYS: readonly RegExp[] = [
   /^observation\.(canaryPods|health)\b/,
   // These guessed when a warm-up had ended. A control measures that.
   /^metrics\.(responses\.msByPod|latency\.(cold|overdue))\b/,
+  // Nothing read these. They were saved for readers that needed them.
+  /^plan\.uids\b|\.ceiling\.reference$|\.(warmUpMs|oldestPodRequests)$/,
+  // This object had only one key in use, which has taken its place.
+  /\b(evidence|errors|latency|size)\.ceiling$/,
+  // The Secret with the key is found without this name.
+  /\bkeyOwner$/,
 ];
 
 const isKept = (path: string): boolean => !DELETED_KEYS.some((pattern) => pattern.test(path));
@@ -103,10 +112,7 @@ describe('what a released version stored is read with all its values', () => {
   );
 
   test.each(rollouts)('a rollout of $fixture', ({ stored }) => {
-    const parsed = parseStoredRollout(stored);
-    if (!parsed.ok) expect.fail(parsed.problem);
-
-    expect(listLostPaths(stored, parsed.value, upgradeState)).toEqual([]);
+    expect(listLostPaths(stored, openRollout(stored), upgradeState)).toEqual([]);
   });
 
   test.each(listAnnotated('release'))("the controller's release of $fixture", ({ object, stored }) => {
@@ -168,8 +174,53 @@ test.each([
   expect(storedPaths.filter((path) => !hasPlace(path))).toEqual([]);
 });
 
+const readStoredRollout = (name: string) => JSON.parse(states.find(({ fixture }) => fixture === name)?.state ?? '');
+
+const openRollout = (stored: UnknownRecord): Rollout => {
+  const parsed = parseStoredRollout(stored);
+  return parsed.ok ? parsed.value : expect.fail(parsed.problem);
+};
+
+describe('what an earlier version did not save', () => {
+  test('ingress-nginx needs a ready stable pod, unless the state says that it does not', () => {
+    const stored = readStoredRollout('f5f15e8/ingress-paused-at-0.5');
+    const behindTraefik = { ...stored.plan, abilities: { ...stored.plan.abilities, needsReadyStable: null } };
+
+    expect(findStableRequirement(openRollout(stored).plan)).toMatchObject({ httpStatus: 503 });
+    expect(findStableRequirement(openRollout({ ...stored, plan: behindTraefik }).plan)).toBeNull();
+    expect(findStableRequirement(openRollout(readStoredRollout('f5f15e8/paused-at-20')).plan)).toBeNull();
+  });
+
+  test('the analysed images are those of the last poll', () => {
+    const stored = readStoredRollout('8f64e29/paused-at-20');
+
+    expect(openRollout(stored).analysis.imageDigests?.imageIds).toEqual(stored.observation.canary.imageIds);
+  });
+
+  test('restarts cannot fail a rollout that was planned without their analysis', () => {
+    expect(openRollout(readStoredRollout('f5f15e8/paused-at-20')).plan.analysis.podsMode).toBe('dry-run');
+  });
+
+  test("a step's requests are those that its evidence has counted", () => {
+    const stored = readStoredRollout('8f64e29/paused-at-20');
+    const [{ subject }] = stored.metrics[0].streams[0].evidence.starts;
+    const [stream] = openRollout(stored).analysis.metrics[0]?.streams ?? [];
+
+    expect(subject.requests).toBeGreaterThan(0);
+    expect(stream && countRequestsSinceStep(stream, 0)?.canary.requests).toBeCloseTo(subject.requests, 0);
+  });
+});
+
 describe('a state of commit bbafa646', () => {
-  const stored = JSON.parse(states.find(({ fixture }) => fixture === 'bbafa646/dead-while-promoting')?.state ?? '');
+  const stored = readStoredRollout('bbafa646/dead-while-promoting');
+
+  test('has halted after its cleanup if its release was incomplete in `unclaim`', () => {
+    const reason = { code: 'release-incomplete', text: 'The worker is not ready', metric: null };
+    const application = { started: {}, done: [], failure: reason };
+    const halted = { ...stored, phase: 'halted', stage: { ...stored.stage, name: 'unclaim' }, reason, application };
+
+    expect(hasHaltedAfterCleanup(openRollout(halted))).toBe(true);
+  });
 
   test.each(['yield-traffic', 'yield-route', 'yield-autoscaler'])(
     'opens in stage %s as the update of stable',

@@ -14,7 +14,7 @@ const SIGNALS: Signals = {
   ...{ disabledChecks: [], statusLabel: 'code', podLabel: 'pod', routeLabels: [], busiestRoutes: [] },
   ...{ scrapeCounting: 'not-counted', baselineFailureRatios: [], probes: [PROBE, PROBE], areProbesAssumed: true },
 };
-const HISTORY = { requestsPerSecond: 5, failureRatio: 0, durationMs: 900_000 };
+const HISTORY = { requestsPerSecond: 5, latestRequestsPerSecond: 5, failureRatio: 0, durationMs: 900_000 };
 const holding = findFirstSimulatedState(({ stage }) => stage.name === 'bake' && stage.verifiedAt !== null);
 
 interface Situation {

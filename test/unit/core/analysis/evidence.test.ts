@@ -197,11 +197,11 @@ describe('properties of the evidence score', () => {
     await fc.assert(
       fc.property(anyTicksWithCounts(anyExtremeCounts), anySettings, (ticks, settings) => {
         const evidence = accumulateEvidence(ticks, settings);
-        const { starts, ceiling, floorLogRatios, upperBoundLogRatios, subject, reference } = evidence;
+        const { starts, ceilingLogRatios, floorLogRatios, upperBoundLogRatios, subject, reference } = evidence;
         const numbers = [
           ...[
             ...starts.flatMap(({ logRatios }) => logRatios),
-            ...ceiling.subject,
+            ...ceilingLogRatios,
             ...floorLogRatios,
             ...upperBoundLogRatios,
           ],

@@ -19,7 +19,13 @@ test.each([
   ['many slow requests of pods that have warmed up', 'lasting', buildProfile(200, 200), true],
   ['a few slow requests of pods that got faster, but never fast', 'lasting', buildProfile(20, 140), false],
 ])('after the longest hold, %s are a %s slowdown', (_, kind, decayedCounts, hasPodWarmedUp) => {
-  const profiles = { decayedCounts, settledCounts: {}, allCounts: buildProfile(5_000, 150), updatedAt: 0 };
+  const profiles = {
+    decayedCounts,
+    settledCounts: {},
+    allCounts: buildProfile(5_000, 150),
+    updatedAt: 0,
+    meanLatencyLogEvidence: {},
+  };
 
   expect(classifySlowdown(SPEC, profiles, { ...AFTER_MAX_HOLD, hasPodWarmedUp }).kind).toBe(kind);
 });

@@ -61,6 +61,7 @@ export const DEFAULT_PLANNED_ANALYSIS: PlannedAnalysis = {
   requireEvidence: null,
   ignoreFirstMs: 0,
   mode: 'decide',
+  podsMode: 'decide',
   calibrations: {},
 };
 
@@ -123,7 +124,7 @@ export const buildThreeStepPlan = (change: Partial<Plan> = {}): Plan => {
     fromImages: [{ container: 'checkout', image: 'checkout:1' }],
     stableReplicas: 3,
     stableTemplateHash: 'template-1',
-    lockedObjectUids: {},
+    fieldOwners: {},
     originalRoutes: null,
     analysis: DEFAULT_PLANNED_ANALYSIS,
     policy: UNGATED_ROLLOUT_POLICY,

@@ -39,10 +39,7 @@ export const withMessagesOfAllMembers = (rollout: Rollout): Rollout => {
   const { members } = rollout;
   if (members === undefined) return rollout;
   const warnings = members.map(({ plan, record }) => ({ name: plan.target.deployment, messages: record.warnings }));
-  const findings = members.map(({ plan, record: { findings = [] } }) => ({
-    name: plan.target.deployment,
-    messages: findings,
-  }));
+  const findings = members.map(({ plan, record }) => ({ name: plan.target.deployment, messages: record.findings }));
   return updateRollout(rollout, {
     record: {
       warnings: mergeMemberMessages(warnings, prefixWithDeployment),

@@ -54,7 +54,6 @@ export const hasHaltedAfterCleanup = (rollout: Rollout): boolean => {
   const { phase, stage, reason } = rollout;
   if (phase !== 'halted') return false;
   if (wasStableChangedAfterPromotion(rollout)) return true;
-  // Earlier releases of the action ended in `unclaim`.
-  const isAtEnd = stage.name === 'unclaim' || (stage.name === 'verify-stable' && reason?.code === 'release-incomplete');
+  const isAtEnd = stage.name === 'verify-stable' && reason?.code === 'release-incomplete';
   return isAtEnd && findIncompleteReleaseReason(rollout) !== null;
 };

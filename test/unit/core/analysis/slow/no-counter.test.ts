@@ -145,7 +145,7 @@ describe('a rollout whose `requests` selects gauges', () => {
       tolerance: 1.1,
       latencyBounds: [],
       evidenceWeight: 1,
-      history: { durationMs: 900_000, requestsPerSecond: 9, failureRatio: 0 },
+      history: { durationMs: 900_000, requestsPerSecond: 9, latestRequestsPerSecond: 9, failureRatio: 0 },
     };
     const { analysis } = buildRolloutAtFirstWeight().plan;
     const rollout = buildRolloutAtFirstWeight({ analysis: { ...analysis, calibrations: { errors: calibration } } });

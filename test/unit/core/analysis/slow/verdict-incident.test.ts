@@ -38,6 +38,7 @@ const isVerdictFailed = (evidence: Evidence, step: number): boolean => {
     latencyBound: null,
     pending: { stable: null, canary: null },
     total: { stable: NO_REQUESTS, canary: NO_REQUESTS },
+    totalsBeforeStep: [],
     evidence,
   };
   const state = { streams: [stream], step: { stable: ENOUGH_REQUESTS, canary: ENOUGH_REQUESTS }, failuresByPod: {} };

@@ -22,7 +22,7 @@ const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> 
   });
 
 const buildPlanInputs = (change: Partial<PlanInputs> = {}): PlanInputs => {
-  const { target, run, capabilities, stableTemplateHash, fromImages, lockedObjectUids, originalRoutes } =
+  const { target, run, capabilities, stableTemplateHash, fromImages, fieldOwners, originalRoutes } =
     buildThreeStepPlan();
   return {
     target,
@@ -30,7 +30,7 @@ const buildPlanInputs = (change: Partial<PlanInputs> = {}): PlanInputs => {
     capabilities,
     stableTemplateHash,
     fromImages,
-    lockedObjectUids,
+    fieldOwners,
     originalRoutes,
     settleMs: 2_000,
     revertWaitMs: 0,

@@ -161,19 +161,23 @@ const serialiseWithChange = (path: string, value: unknown): string => {
   return JSON.stringify(state).replace('"1e999"', '1e999');
 };
 
-const STREAM_PATH = 'metrics.0.streams.0';
+const STREAM_PATH = 'analysis.metrics.0.streams.0';
 const NO_REQUESTS = { requests: 0, failures: 0 };
 
 describe('validation of saved evidence', () => {
   test.each([
-    ['an infinite log-likelihood', `${STREAM_PATH}.evidence.starts.0.logs.0`, '1e999'],
+    ['an infinite log-likelihood', `${STREAM_PATH}.evidence.starts.0.logRatios.0`, '1e999'],
     ['a null request count', `${STREAM_PATH}.evidence.subject.requests`, null],
     ['a negative failure count', `${STREAM_PATH}.pending.canary.failures`, -1],
-    ['a bound that is a string', `${STREAM_PATH}.bound`, '0.5'],
+    ['a bound that is a string', `${STREAM_PATH}.latencyBound`, '0.5'],
     ['no evidence', `${STREAM_PATH}.evidence`, null],
-    ['starts without counts', `${STREAM_PATH}.evidence.starts`, [{ step: 0, logs: [] }]],
-    ['too many log-likelihood entries', `${STREAM_PATH}.evidence.floor`, Array.from({ length: 10_001 }, () => 0)],
-    ['an unknown metric subject', 'metrics.0.subject', 'router'],
+    ['starts without counts', `${STREAM_PATH}.evidence.starts`, [{ startStep: 0, logRatios: [] }]],
+    [
+      'too many log-likelihood entries',
+      `${STREAM_PATH}.evidence.floorLogRatios`,
+      Array.from({ length: 10_001 }, () => 0),
+    ],
+    ['an unknown metric subject', 'analysis.metrics.0.versionUnderTest', 'router'],
   ])('rejects a saved state that has %s', (_, path, value) => {
     expect(deserialiseRollout(serialiseWithChange(path, value), CHECKOUT_STATE_BOUNDS)).toMatchObject({
       kind: 'unreadable',
@@ -184,10 +188,18 @@ describe('validation of saved evidence', () => {
 
 test('analyses a saved state with truncated evidence arrays without producing NaN', () => {
   const text = serialiseWithChange(`${STREAM_PATH}.evidence`, {
-    starts: [{ step: 0, logs: [], subject: NO_REQUESTS, reference: NO_REQUESTS }],
-    ceiling: { subject: [1], reference: [] },
-    floor: [],
-    safe: [],
+    starts: [
+      {
+        startStep: 0,
+        logRatios: [],
+        testedCounts: NO_REQUESTS,
+        referenceCounts: NO_REQUESTS,
+        riskDifference: { weight: 0, sum: 0 },
+      },
+    ],
+    ceilingLogRatios: [1],
+    floorLogRatios: [],
+    upperBoundLogRatios: [],
     subject: { requests: 3, failures: 9 },
     reference: NO_REQUESTS,
   });

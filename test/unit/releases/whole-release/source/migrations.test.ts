@@ -98,7 +98,7 @@ test.each([
   const helm = {
     command: { unsetVariables: [], args: [], hasFlag: (flag: string) => flag === mode },
     readInputs: async () => ({ ok: true, value: { digest: '' } }),
-    render: async () => ({ ok: true, value: { manifest: '', hooks } }),
+    render: async () => ({ ok: true, value: { manifest: '', hooks, chartContent: {} } }),
   };
   const result = await loadHelmChart(createReader(), { migrations: [] } as never, helm as never, mode === 'install');
   expect(summarize(result)).toEqual(expected);

@@ -72,7 +72,7 @@ export const setUp = (objects: KubeObject[], plan: Partial<PlannedWholeRelease> 
   const clock = createFakeClock(NOW);
   const context: TaskContext = {
     wholeRelease: { ...createEmptyApplication(cluster, clock), ...session },
-    plan: { via: 'apply', digest: 'new', changes: [], configCopies: [], migrations: [], ...plan },
+    plan: { via: 'apply', digest: 'new', changes: [], configCopies: [], migrations: [], fieldOwners: {}, ...plan },
     stable: toRef('Deployment/web'),
     rolloutId: 'this-rollout',
     readyTimeoutMs: 100_000,

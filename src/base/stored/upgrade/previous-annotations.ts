@@ -2,21 +2,21 @@
 // into an annotation on the object, as `DIGEST:DATA`. Version 1.0.0 encrypted it with a key in a Secret.
 import { createDecipheriv } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
-import { createApiTimeout } from '../calls/retry.ts';
-import { ANNOTATION_PREFIX, truncateNameWithHash } from '../kube/fencing-tokens.ts';
+import { createApiTimeout } from '../../calls/retry.ts';
+import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../kube/fencing-tokens.ts';
 import {
   getObjectAnnotation,
   type KubeObject,
   readLastAppliedConfig,
   SECRET,
   withSpecFields,
-} from '../kube/objects.ts';
-import { createObjectRef, type ObjectRef } from '../kube/refs.ts';
-import { withoutRestartMarkers } from '../kube/restarts.ts';
-import { getWorkloadPodTemplate } from '../kube/workloads.ts';
-import type { ReleaseRecord } from '../model/whole-release.ts';
-import type { CallResult, Cluster } from '../ports/cluster.ts';
-import { asRecord, asString, parseJsonObject, type UnknownRecord } from '../util/shape.ts';
+} from '../../kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../kube/refs.ts';
+import { withoutRestartMarkers } from '../../kube/restarts.ts';
+import { getWorkloadPodTemplate } from '../../kube/workloads.ts';
+import type { ReleaseRecord } from '../../model/whole-release.ts';
+import type { CallResult, Cluster } from '../../ports/cluster.ts';
+import { asRecord, asString, parseJsonObject, type UnknownRecord } from '../../util/shape.ts';
 
 const PLAIN_ANNOTATION = `${ANNOTATION_PREFIX}previous`;
 const ENCRYPTED_ANNOTATION = `${ANNOTATION_PREFIX}previous-encrypted`;
@@ -62,25 +62,43 @@ const toPreviousManifest = (content: UnknownRecord, live: KubeObject): KubeObjec
   return 'data' in content ? { ...manifest, data: Object.fromEntries(entries) } : manifest;
 };
 
+type StoredRelease = Pick<ReleaseRecord, 'digest' | 'group' | 'changes'>;
+
+/**
+ * Lists the Deployments after which the key's Secret may be named. That is one of the release's own, which need not be
+ * stable. AES-GCM rejects a wrong key, so each can be tried.
+ */
+const listKeyOwners = (stable: ObjectRef, { group = [], changes }: StoredRelease): ReadonlySet<string> => {
+  const changed = changes.filter(({ ref }) => ref.kind === stable.kind).map(({ ref }) => ref.name);
+  return new Set([stable.name, ...group, ...changed]);
+};
+
 /** Reads the manifest that an object had before this release. The value is null if none was saved, or can be read. */
 export const readPreviousManifest = async (
   cluster: Cluster,
   stable: ObjectRef,
-  { digest, keyOwner = stable.name }: Pick<ReleaseRecord, 'digest' | 'keyOwner'>,
+  release: StoredRelease,
   live: KubeObject,
 ): Promise<CallResult<KubeObject | null>> => {
-  const annotation = [ENCRYPTED_ANNOTATION, PLAIN_ANNOTATION].find((name) =>
-    getObjectAnnotation(live, name)?.startsWith(`${digest}:`),
-  );
-  if (annotation === undefined) return { kind: 'ok', value: null };
-  let keySecret: KubeObject | null = null;
-  if (annotation === ENCRYPTED_ANNOTATION) {
-    const ref = createObjectRef(SECRET, stable.namespace, truncateNameWithHash(`${keyOwner}-rollback-key`, 253));
-    const result = await cluster.read(ref, createApiTimeout());
-    if (result.kind === 'missing' || result.kind === 'forbidden') return { kind: 'ok', value: null };
-    if (result.kind !== 'ok') return result;
-    keySecret = result.value;
+  const readData = (annotation: string): string | null => {
+    const text = getObjectAnnotation(live, annotation);
+    return text?.startsWith(`${release.digest}:`) ? text.slice(release.digest.length + 1) : null;
+  };
+  const encrypted = readData(ENCRYPTED_ANNOTATION);
+  if (encrypted === null) {
+    const content = decodeAnnotation(readData(PLAIN_ANNOTATION) ?? '', null);
+    return { kind: 'ok', value: content && toPreviousManifest(content, live) };
   }
-  const content = decodeAnnotation(getObjectAnnotation(live, annotation)?.slice(digest.length + 1) ?? '', keySecret);
-  return { kind: 'ok', value: content && toPreviousManifest(content, live) };
+  for (const owner of listKeyOwners(stable, release)) {
+    const ref = createObjectRef(SECRET, stable.namespace, truncateNameWithHash(`${owner}-rollback-key`, 253));
+    const keySecret = await cluster.read(ref, createApiTimeout());
+    if (keySecret.kind === 'missing' || keySecret.kind === 'forbidden') continue;
+    if (keySecret.kind !== 'ok') return keySecret;
+    const content = decodeAnnotation(encrypted, keySecret.value);
+    if (content !== null) return { kind: 'ok', value: toPreviousManifest(content, live) };
+  }
+  return { kind: 'ok', value: null };
 };
+
+/** False for a release with these annotations, which left out Secrets. Its rollback uses a Secret as it is now. */
+export const wereSecretsRecorded = ({ rollbackRecords }: ReleaseRecord): boolean => rollbackRecords !== undefined;
