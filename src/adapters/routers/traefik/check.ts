@@ -15,11 +15,6 @@ import { getTraefikServiceEntry, getTraefikServiceSpec, type TraefikServiceEntry
 
 const DOCS_PAGE = 'docs/routers/traefik.md';
 
-const asWarnings =
-  (report: ReportFinding): ReportFinding =>
-  (rule, details) =>
-    report(rule, { ...details, severity: 'warning' });
-
 /** Reports side effects on stable's traffic. They are errors that the `allow` input can downgrade. */
 const asAllowableErrors =
   ({ ref }: WeightedRoute, report: ReportFinding): ReportFinding =>
@@ -94,24 +89,21 @@ const reportVersionAffinity = (route: WeightedRoute, canaryService: string, repo
   });
 };
 
-/**
- * Checks a TraefikService for settings that affect a traffic split. All findings are warnings, because earlier releases
- * of this action accepted these settings.
- */
+/** Rejects TraefikService settings under which a traffic split would have side effects for stable's users. */
 export const checkTraefikService: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
   const { canaryService } = serviceNames;
   if (isRolloutStarted || canaryService === null) return;
-  const warn = asWarnings(report);
+  const reject = asAllowableErrors(route, report);
   const hasVersionCookie = getTraefikServiceSpec(route.object).weighted?.sticky?.cookie !== undefined;
   for (const rule of route.rules.filter(hasStableBackend)) {
-    checkAllowEmptyServices(route, listBackendsByRole(rule, 'stable'), warn);
+    checkAllowEmptyServices(route, listBackendsByRole(rule, 'stable'), report);
     // Traefik's own session affinity is not checked with `sticky: true`, because the rollout then pins users to a
     // version with its own cookie.
     if (serviceNames.sticky === undefined) {
-      if (hasVersionCookie) reportVersionAffinity(route, canaryService, warn);
-      else checkTraefikSessionAffinity(route, rule, warn);
+      if (hasVersionCookie) reportVersionAffinity(route, canaryService, report);
+      else checkTraefikSessionAffinity(route, rule, reject);
     }
-    checkNodePortLoadBalancing(route, rule, warn);
+    checkNodePortLoadBalancing(route, rule, reject);
   }
 };
 
@@ -144,15 +136,12 @@ const checkConflictingServiceSettings = (route: WeightedRoute, report: ReportFin
   }
 };
 
-/**
- * Rejects IngressRoute settings under which a traffic split would have side effects for stable's users. For a
- * TraefikService such settings are only warnings, because earlier releases of this action accepted them there.
- */
+/** Rejects IngressRoute settings under which a traffic split would have side effects for stable's users. */
 export const checkIngressRoute: RouteCheck = (route, { canaryService }, isRolloutStarted, report) => {
   const reject = asAllowableErrors(route, report);
   const allStableBackends = route.rules.flatMap((rule) => listBackendsByRole(rule, 'stable'));
   if (isRolloutStarted || canaryService === null || allStableBackends.length === 0) return;
-  checkAllowEmptyServices(route, allStableBackends, asWarnings(report));
+  checkAllowEmptyServices(route, allStableBackends, report);
   for (const rule of route.rules) {
     checkTraefikSessionAffinity(route, rule, reject);
     checkNodePortLoadBalancing(route, rule, reject);

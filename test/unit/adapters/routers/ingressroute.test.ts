@@ -147,7 +147,7 @@ describe("IngressRoute settings that a second Service would change for stable's 
     expect(listErrors(firstRoute, secondRoute)).toEqual([]);
   });
 
-  test('only warns about pod or version affinity on a TraefikService', () => {
+  test('rejects pod affinity on a TraefikService, and warns about version affinity', () => {
     const service: ObjectRef = { ...ref, kind: 'TraefikService', plural: 'traefikservices' };
     const checkTraefikService = (weighted: object) =>
       traefikRouter
@@ -161,7 +161,7 @@ describe("IngressRoute settings that a second Service would change for stable's 
         .map(formatRouteFindingLine);
     const services = [{ ...stableEntry, nativeLB: true, strategy: 'hrw' }];
 
-    expect(checkTraefikService({ services })).toEqual([expect.stringMatching(/warning traefik-pod-affinity/)]);
+    expect(checkTraefikService({ services })).toEqual([expect.stringMatching(/error traefik-pod-affinity/)]);
     expect(checkTraefikService({ services, sticky: { cookie: {} } })).toEqual([
       expect.stringMatching(/warning route-version-affinity/),
     ]);

@@ -100,7 +100,7 @@ const buildIngressRouteEffects = (ref: ObjectRef): SecondBackendEffects => {
 const buildTraefikServiceEffects = (ref: ObjectRef): SecondBackendEffects => {
   const format = { ...TRAEFIK_SERVICE_FORMAT, ref };
   return buildSecondBackendEffects(format, {
-    how: 'warned of',
+    how: 'refused',
     ...STICKY_COOKIE_FINDING,
     world: buildSnapshotWithSettings(format, { sticky: { cookie: {} } }),
   });
