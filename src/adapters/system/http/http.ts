@@ -1,15 +1,13 @@
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import type { LookupFunction } from 'node:net';
-import { HttpsProxyAgent } from 'hpagent';
-import fetch from 'node-fetch';
+import fetch, { type RequestInit } from 'node-fetch';
 import pRetry from 'p-retry';
 import type { AnyMethodHttp, Http, HttpFailure, HttpOptions, HttpResult } from '../../../base/ports/http.ts';
 import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
 import { createSecretRedactor } from '../../../base/util/redact.ts';
 import { parseRetryAfter } from '../../../base/util/retry-after.ts';
-import { fetchThroughProxy, type RawHttpRequest, type RawHttpResponse } from './plain-proxy.ts';
-import { findProxyForUrl } from './proxy.ts';
+import { buildAgentProxyOptions } from './proxy.ts';
 import {
   BLOCKED_ADDRESS_ERROR_CODE,
   isBlockedHost,
@@ -27,6 +25,8 @@ export interface HttpSettings {
   readonly userAgent?: string;
   /** The DNS lookup function. Defaults to the system's resolver. */
   readonly lookup?: LookupFunction;
+  /** Defaults to the running version. Only tests override it. */
+  readonly nodeVersion?: string;
 }
 
 /**
@@ -36,9 +36,7 @@ export interface HttpSettings {
  */
 export const createHttpClient = (settings: HttpSettings): Http<string | Buffer> & AnyMethodHttp => {
   const agents = new Map<string, HttpAgent>();
-  const getTransport = (url: URL, ca: string | null): Transport => {
-    const proxy = url.protocol === 'http:' ? findSupportedProxy(url, settings) : null;
-    if (proxy !== null) return proxy;
+  const getAgent: AgentLookup = (url, ca) => {
     const key = JSON.stringify([url.protocol, url.host, ca]);
     const agent = agents.get(key) ?? createHttpAgent(url, ca, settings);
     agents.set(key, agent);
@@ -46,52 +44,44 @@ export const createHttpClient = (settings: HttpSettings): Http<string | Buffer> 
   };
   const userAgent = settings.userAgent ?? 'canary-rollout';
   return {
-    get: (address, options) =>
-      sendWithRetries({ method: 'GET', address, body: null }, options, getTransport, userAgent),
+    get: (address, options) => sendWithRetries({ method: 'GET', address, body: null }, options, getAgent, userAgent),
     request: (method, address, body, options) =>
-      sendWithRetries({ method, address, body }, { ...options, retries: 0 }, getTransport, userAgent),
+      sendWithRetries({ method, address, body }, { ...options, retries: 0 }, getAgent, userAgent),
     send: (method, address, body, options) =>
-      sendWithRetries({ method, address, body }, { retries: 0, ...options }, getTransport, userAgent),
+      sendWithRetries({ method, address, body }, { retries: 0, ...options }, getAgent, userAgent),
   };
 };
 
-const findSupportedProxy = (url: URL, { env }: HttpSettings): string | null => {
-  const proxy = findProxyForUrl(url, env);
-  if (proxy !== null && !/^https?:/.test(proxy))
-    throw new Error(`${new URL(proxy).protocol}// proxies are not supported`);
-  return proxy;
-};
-
 const createHttpAgent = (url: URL, ca: string | null, settings: HttpSettings): HttpAgent => {
-  const tls = ca === null ? {} : { ca };
-  const proxy = findSupportedProxy(url, settings);
-  if (proxy !== null) return new HttpsProxyAgent({ proxy, keepAlive: true, ...tls });
-  const lookup = withMetadataAddressCheck(settings.lookup);
+  const options = {
+    keepAlive: true,
+    lookup: withMetadataAddressCheck(settings.lookup),
+    ...buildAgentProxyOptions(url, settings.env, settings.nodeVersion ?? process.versions.node),
+  };
   return url.protocol === 'https:'
-    ? new HttpsAgent({ keepAlive: true, lookup, ...tls })
-    : new HttpAgent({ keepAlive: true, lookup });
+    ? new HttpsAgent({ ...options, ...(ca !== null && { ca }) })
+    : new HttpAgent(options);
 };
 
-/**
- * Either an HTTP agent, which connects directly or through a CONNECT tunnel, or the URL of a proxy for plain HTTP
- * requests.
- */
-type Transport = HttpAgent | string;
-type TransportLookup = (url: URL, ca: string | null) => Transport;
+type AgentLookup = (url: URL, ca: string | null) => HttpAgent;
 
-type HttpCall = Pick<RawHttpRequest, 'method' | 'body'> & { readonly address: string };
+interface HttpCall {
+  readonly method: string;
+  readonly address: string;
+  readonly body: string | Buffer | null;
+}
 
 const sendWithRetries = async (
   { address, ...call }: HttpCall,
   options: HttpOptions,
-  getTransport: TransportLookup,
+  getAgent: AgentLookup,
   userAgent: string,
 ): Promise<HttpResult> => {
   const target = parseUrlWithCredentials(address);
   if (target === null) return { kind: 'unreachable', message: 'the address is not an http or https URL' };
   const { url, authorization, secrets } = target;
   const redact = createSecretRedactor([...secrets, ...options.headers.map(([, value]) => value)]);
-  const headers = [...options.headers];
+  const headers = options.headers.map(([name, value]): [string, string] => [name, value]);
   if (!headers.some(([name]) => name.toLowerCase() === 'user-agent')) headers.unshift(['user-agent', userAgent]);
   if (authorization !== null) headers.push(['authorization', authorization]);
   if (options.closesConnection === true) headers.push(['connection', 'close']);
@@ -99,9 +89,9 @@ const sendWithRetries = async (
   const signal = AbortSignal.any([options.signal, deadline]);
   try {
     if (isBlockedHost(url.hostname)) throw new RefusedAddressError(url.hostname);
-    const transport = getTransport(url, options.ca);
-    const maxResponseBytes = options.maxResponseBytes ?? MAX_BODY_BYTES;
-    return await pRetry(() => sendRequestOnce({ ...call, url, headers, maxResponseBytes, signal }, transport), {
+    const agent = getAgent(url, options.ca);
+    const size = options.maxResponseBytes ?? MAX_BODY_BYTES;
+    return await pRetry(() => sendRequestOnce(url, { ...call, headers, agent, size, signal }), {
       retries: options.retries ?? DEFAULT_RETRIES,
       minTimeout: 100,
       factor: 3,
@@ -140,28 +130,19 @@ class ServerError extends Error {
   }
 }
 
-const sendRequestOnce = async (request: RawHttpRequest, transport: Transport): Promise<HttpResult> => {
-  const { status, body, retryAfter } = await (typeof transport === 'string'
-    ? fetchThroughProxy(transport, request)
-    : fetchWithAgent(transport, request));
-  const response: HttpResult = {
+const sendRequestOnce = async (url: URL, request: RequestInit): Promise<HttpResult> => {
+  const response = await fetch(url.href, { ...request, redirect: 'manual' });
+  const { status } = response;
+  // The body of a redirect is read too, so that the connection can be reused.
+  const body = await response.text();
+  const result: HttpResult = {
     kind: 'answer',
     status,
     body: status >= 300 && status < 400 ? '' : body,
-    retryAfterMs: parseRetryAfter(retryAfter, Date.now()),
+    retryAfterMs: parseRetryAfter(response.headers.get('retry-after'), Date.now()),
   };
-  if (status >= 500) throw new ServerError(response);
-  return response;
-};
-
-/** The body of a redirect is read too, so that the connection can be reused. */
-const fetchWithAgent = async (
-  agent: HttpAgent,
-  { url, maxResponseBytes: size, ...request }: RawHttpRequest,
-): Promise<RawHttpResponse> => {
-  const headers = request.headers.map(([name, value]): [string, string] => [name, value]);
-  const response = await fetch(url.href, { ...request, headers, agent, redirect: 'manual', size });
-  return { status: response.status, body: await response.text(), retryAfter: response.headers.get('retry-after') };
+  if (status >= 500) throw new ServerError(result);
+  return result;
 };
 
 /**
@@ -187,6 +168,11 @@ const isCertificateErrorCode = (code: string): boolean => /CERT|SIGNATURE|ERR_TL
  */
 const CONNECTION_CLOSED_CODES = ['ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE'];
 
+const formatProxyStatus = (message: string): string => {
+  const status = /: HTTP\/[\d.]+ (\d{3})/.exec(message)?.[1];
+  return status === undefined ? '' : ` (HTTP ${status})`;
+};
+
 const describeRequestFailure = (
   error: unknown,
   options: HttpOptions,
@@ -202,6 +188,8 @@ const describeRequestFailure = (
       'too-large',
     ];
   if (isCertificateErrorCode(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
+  // In Node.js 24.5, this error quotes the proxy's URL with its password (lib/https.js, `establishTunnel`).
+  if (code === 'ERR_PROXY_TUNNEL') return [`the proxy refused to connect${formatProxyStatus(error.message)}`];
   // node-fetch starts its error message with the whole URL, including the query string. That prefix is removed, which
   // leaves only the reason for the failure.
   const message = error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed';

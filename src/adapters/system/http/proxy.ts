@@ -1,4 +1,6 @@
+import type { AgentOptions } from 'node:http';
 import { BlockList, isIP } from 'node:net';
+import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -12,6 +14,30 @@ export const findProxyForUrl = (url: URL, environment: Environment): string | nu
   const proxy = readVariable(url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY') || readVariable('ALL_PROXY');
   if (proxy === '' || isLoopbackUrl(url) || isExcludedByNoProxy(url, readVariable('NO_PROXY'))) return null;
   return proxy.includes('://') ? proxy : `http://${proxy}`;
+};
+
+/**
+ * Builds the options that make one of Node's agents use the proxy for a URL. Throws if Node would ignore that proxy and
+ * connect directly. The agent does not get NO_PROXY, because it ignores CIDR ranges (Node.js 26, lib/internal/http.js,
+ * `shouldUseProxy` and `parseProxyConfigFromEnv`).
+ */
+export const buildAgentProxyOptions = (url: URL, environment: Environment, nodeVersion: string): AgentOptions => {
+  const address = findProxyForUrl(url, environment);
+  if (address === null) return {};
+  const variable = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
+  const proxy = URL.parse(address);
+  if (proxy === null || !/^https?:$/.test(proxy.protocol))
+    throw new Error(
+      `the proxy is not an http or https URL. Fix ${variable} or ALL_PROXY, or add this host to NO_PROXY`,
+    );
+  // `proxyEnv` exists since Node.js 24.5.0: https://nodejs.org/api/http.html#built-in-proxy-support
+  // Runner 2.328.0 is the first with that version (actions/runner, src/Misc/externals.sh).
+  if (nodeVersion.localeCompare('24.5.0', 'en', { numeric: true }) < 0)
+    throw new Error(`Node.js ${nodeVersion} cannot use a proxy. Update the runner to 2.328.0, or Node.js to 26`);
+  // Node throws on a `%` that starts no escape sequence.
+  proxy.username = encodeURIComponent(decodePercentEncoding(proxy.username));
+  proxy.password = encodeURIComponent(decodePercentEncoding(proxy.password));
+  return { proxyEnv: { [variable]: proxy.href } };
 };
 
 const getNormalizedHostname = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '').toLowerCase();
