@@ -63,8 +63,6 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@actions/github': ['adapters/github'],
   '@kubernetes/client-node': ['base/kubeconfig'],
   'node-fetch': ['adapters/system'],
-  // Only reads are retried here. The reconciler retries writes, after a fresh read.
-  'p-retry': ['adapters/system'],
   yaml: ['config', 'migrate', 'base/kubeconfig', 'base/kube/manifests', 'front-ends/cli'],
   zod: [
     'base/model',

@@ -1,8 +1,9 @@
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import type { LookupFunction } from 'node:net';
-import fetch, { type RequestInit } from 'node-fetch';
-import pRetry from 'p-retry';
+import { setTimeout as sleep } from 'node:timers/promises';
+import fetch, { FetchError, type RequestInit } from 'node-fetch';
+import { retry } from '../../../base/calls/retry.ts';
 import type { AnyMethodHttp, Http, HttpFailure, HttpOptions, HttpResult } from '../../../base/ports/http.ts';
 import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
 import { createSecretRedactor } from '../../../base/util/redact.ts';
@@ -18,6 +19,8 @@ import {
 /** The default size limit for a response body. A metrics provider that sends more is broken or hostile. */
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const DEFAULT_RETRIES = 2;
+/** The backoff before the first retry. It triples with each further retry. */
+const INITIAL_BACKOFF_MS = 100;
 
 export interface HttpSettings {
   /** The environment variables, of which HTTPS_PROXY, HTTP_PROXY, ALL_PROXY and NO_PROXY are read. */
@@ -91,15 +94,14 @@ const sendWithRetries = async (
     if (isBlockedHost(url.hostname)) throw new RefusedAddressError(url.hostname);
     const agent = getAgent(url, options.ca);
     const size = options.maxResponseBytes ?? MAX_BODY_BYTES;
-    return await pRetry(() => sendRequestOnce(url, { ...call, headers, agent, size, signal }), {
-      retries: options.retries ?? DEFAULT_RETRIES,
-      minTimeout: 100,
-      factor: 3,
-      signal,
-      shouldRetry: ({ error }) => isTransientError(error),
+    const result = await retry(() => sendRequestOnce(url, { ...call, headers, agent, size, signal }), {
+      maxAttempts: (options.retries ?? DEFAULT_RETRIES) + 1,
+      shouldRetry: isTransientFailure,
+      beforeRetry: (index) => sleep(INITIAL_BACKOFF_MS * 3 ** index, undefined, { signal }),
     });
+    if (result instanceof Error) throw result;
+    return result;
   } catch (error) {
-    if (error instanceof ServerError) return error.response;
     const [reason, cause] = describeRequestFailure(error, options, deadline);
     return { kind: 'unreachable', message: redact(`${url.origin}: ${reason}`), ...(cause && { cause }) };
   }
@@ -121,37 +123,30 @@ const parseUrlWithCredentials = (
   return { url, authorization, secrets: authorization === null ? [] : [...secrets, authorization] };
 };
 
-/** Wraps a 5xx response, so that the request is retried. The last response is returned to the caller. */
-class ServerError extends Error {
-  readonly response: HttpResult;
-  constructor(response: HttpResult) {
-    super('server error');
-    this.response = response;
-  }
-}
+type HttpAnswer = HttpResult & { readonly kind: 'answer' };
 
-const sendRequestOnce = async (url: URL, request: RequestInit): Promise<HttpResult> => {
-  const response = await fetch(url.href, { ...request, redirect: 'manual' });
-  const { status } = response;
-  // The body of a redirect is read too, so that the connection can be reused.
-  const body = await response.text();
-  const result: HttpResult = {
-    kind: 'answer',
-    status,
-    body: status >= 300 && status < 400 ? '' : body,
-    retryAfterMs: parseRetryAfter(response.headers.get('retry-after'), Date.now()),
-  };
-  if (status >= 500) throw new ServerError(result);
-  return result;
+const sendRequestOnce = async (url: URL, request: RequestInit): Promise<HttpAnswer | Error> => {
+  try {
+    const response = await fetch(url.href, { ...request, redirect: 'manual' });
+    const { status } = response;
+    // The body of a redirect is read too, so that the connection can be reused.
+    const body = await response.text();
+    const retryAfterMs = parseRetryAfter(response.headers.get('retry-after'), Date.now());
+    return { kind: 'answer', status, body: status >= 300 && status < 400 ? '' : body, retryAfterMs };
+  } catch (error) {
+    // Any other error, such as an abort or an invalid header, ends the call without a retry.
+    if (error instanceof FetchError) return error;
+    throw error;
+  }
 };
 
 /**
  * True if a failed request should be retried at once. A 5xx response with a Retry-After header is not, because the
  * caller decides when to retry it.
  */
-const isTransientError = (error: Error): boolean => {
-  if (error instanceof ServerError) return error.response.kind === 'answer' && error.response.retryAfterMs === null;
-  const { code, type } = getErrorCodeAndType(error);
+const isTransientFailure = (result: HttpAnswer | Error): boolean => {
+  if (!(result instanceof Error)) return result.status >= 500 && result.retryAfterMs === null;
+  const { code, type } = getErrorCodeAndType(result);
   return code !== BLOCKED_ADDRESS_ERROR_CODE && type !== 'max-size' && !isCertificateErrorCode(code);
 };
 
