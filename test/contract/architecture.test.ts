@@ -63,6 +63,8 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@actions/github': ['adapters/github'],
   '@kubernetes/client-node': ['base/kubeconfig'],
   'node-fetch': ['adapters/system'],
+  'p-limit': ['base/util', 'adapters/providers', 'releases/commands'],
+  '@exodus/bytes': ['base/util'],
   yaml: ['config', 'migrate', 'base/kubeconfig', 'base/kube/manifests', 'front-ends/cli'],
   zod: [
     'base/model',

@@ -1,8 +1,10 @@
-const BATCH_SIZE = 8;
+import pLimit from 'p-limit';
+
+const MAX_CONCURRENT_CALLS = 8;
 
 /**
- * Maps the items in concurrent batches, and keeps their order. No further batch starts once `shouldStop` is true for a
- * result.
+ * Maps a few items at a time, and keeps their order. Once `shouldStop` is true for a result, the items that have not
+ * started are left out.
  */
 export const mapInBatches = async <Item, Value>(
   items: readonly Item[],
@@ -10,7 +12,12 @@ export const mapInBatches = async <Item, Value>(
   shouldStop: (value: Value) => boolean = () => false,
 ): Promise<readonly Value[]> => {
   const values: Value[] = [];
-  while (values.length < items.length && !values.some(shouldStop))
-    values.push(...(await Promise.all(items.slice(values.length, values.length + BATCH_SIZE).map(mapItem))));
+  let isStopped = false;
+  await pLimit(MAX_CONCURRENT_CALLS).map(items, async (item, index) => {
+    if (isStopped) return;
+    const value = await mapItem(item);
+    values[index] = value;
+    isStopped ||= shouldStop(value);
+  });
   return values;
 };

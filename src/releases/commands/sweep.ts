@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { listMembers } from '../../base/model/group.ts';
 import type { VersionStatus } from '../../base/model/observation.ts';
 import { type JobResult, type RolloutEntry, toJobResult } from '../../base/model/outcome.ts';
@@ -47,14 +48,10 @@ export const runSweepCommand = async (input: ControlInput): Promise<JobResult> =
   const targets = await listTargetRollouts(input);
   if (!targets.ok) return targets.problem;
   const entries: RolloutEntry[] = [];
-  const queue = [...targets.value];
-  const drainSweepQueue = async (): Promise<void> => {
-    for (let target = queue.shift(); target !== undefined; target = queue.shift()) {
-      const entry = await recoverRolloutIfOrphaned(input, target);
-      if (entry !== null) entries.push(entry);
-    }
-  };
-  await Promise.all(Array.from({ length: MAX_CONCURRENT_SWEEPS }, drainSweepQueue));
+  await pLimit(MAX_CONCURRENT_SWEEPS).map(targets.value, async (target) => {
+    const entry = await recoverRolloutIfOrphaned(input, target);
+    if (entry !== null) entries.push(entry);
+  });
   // A reservation is stale only once its release has been swept.
   for (const target of targets.value.filter(({ isReservation }) => isReservation)) {
     const { ownerDeployment, state } = await loadReleaseState(input.openStateStore(target));

@@ -1,5 +1,5 @@
+import { limitFunction } from 'p-limit';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
-import { limitConcurrency } from '../concurrency-limit.ts';
 import { createErrorSample } from '../samples.ts';
 import { MAX_RAW_SERIES } from './aggregation/size.ts';
 import { createCounterReaderOpener } from './counter-reader.ts';
@@ -18,7 +18,8 @@ const MAX_PARALLEL_QUERIES = 6;
 export const createPrometheusProvider = (options: QueryOptions, maxRawSeries = MAX_RAW_SERIES): MetricsProvider => {
   const replicas = createReplicaMatcher();
   const runQuery = createPrometheusQueryRunner({ ...options, hasReplicas: replicas.hasSeenMismatch });
-  return createProviderFromQueryRunner(limitConcurrency(runQuery, MAX_PARALLEL_QUERIES), maxRawSeries, replicas);
+  const runLimitedQuery = limitFunction(runQuery, { concurrency: MAX_PARALLEL_QUERIES });
+  return createProviderFromQueryRunner(runLimitedQuery, maxRawSeries, replicas);
 };
 
 export const createProviderFromQueryRunner = (

@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
 import { isSameProvider } from '../../../base/model/provider-delay.ts';
 import { batchProviderQueries, type ProviderQuery } from '../../../base/model/provider-kind.ts';
@@ -5,7 +6,6 @@ import { bindProviderQueryPlaceholders, TARGET_GROUP_PLACEHOLDER } from '../../.
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { BucketCountRow } from '../../../base/ports/count-provider.ts';
 import { type Ms, ok, type Result } from '../../../base/util/units.ts';
-import { limitConcurrency } from '../concurrency-limit.ts';
 import { createInvalidQueryProblem } from '../prometheus/response.ts';
 import { fetchVendorRows, type ProviderProblem, type VendorRequestOptions } from './request.ts';
 import { findServiceTargetGroups } from './target-groups.ts';
@@ -114,16 +114,16 @@ export const pollVendorQueries = async (
   const boundQueries = await Promise.all(
     queries.map(async (query) => ({ query, parts: await fillPlaceholdersInVendorQueries(options, query, signal) })),
   );
-  const runBatch = limitConcurrency(async (parts: readonly SubQuery[]) => {
+  const runBatch = async (parts: readonly SubQuery[]) => {
     const rows = await fetchVendorRows(options, { ...range, queries: parts }, signal);
     return parts.map((part, index) => [part, rows.ok ? ok(extractQueryPoints(rows.value, index)) : rows] as const);
-  }, MAX_CONCURRENT_REQUESTS);
+  };
   const subQueries: SubQuery[] = [];
   for (const { parts } of boundQueries) {
     if (parts.ok) subQueries.push(...parts.value);
   }
   const batches = batchProviderQueries(options.vendor, subQueries);
-  const results: SubQueryResults = new Map((await Promise.all(batches.map((parts) => runBatch(parts)))).flat());
+  const results: SubQueryResults = new Map((await pLimit(MAX_CONCURRENT_REQUESTS).map(batches, runBatch)).flat());
   return boundQueries.map(({ query, parts }) => ({
     query,
     points: parts.ok ? collectRequestFailureAndValuePoints(parts.value, results) : parts,
