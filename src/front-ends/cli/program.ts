@@ -20,6 +20,28 @@ const FULL_HELP_FLAG = '--help-all';
 const formatHelpExamples = (examples: Subcommand['examples'], prefix: string): string =>
   `\nExamples:\n${examples.map(([comment, args]) => `  # ${comment}\n  ${`${prefix} ${args}`.trimEnd()}`).join('\n')}`;
 
+/** Matches the words that count as a boolean flag's value. An empty one comes from a shell variable that is not set. */
+const BOOLEAN_FLAG_VALUE = /^(?:true|false|)$/i;
+
+/**
+ * Commander takes any word after a flag with an optional value as that value:
+ * https://github.com/tj/commander.js/blob/master/docs/options-in-depth.md
+ *
+ * In `--skip-analysis checkout`, the word is the Deployment. Parsing adds such words to the returned list, and turns
+ * their flags on.
+ */
+const collectNamesAfterBooleanFlags = (command: Command, args: readonly string[]): readonly string[] => {
+  const names: string[] = [];
+  for (const option of command.options.filter(({ optional }) => optional)) {
+    option.argParser((word) => {
+      if (BOOLEAN_FLAG_VALUE.test(word) || args.includes(`${option.long}=${word}`)) return word;
+      names.push(word);
+      return 'true';
+    });
+  }
+  return names;
+};
+
 const addSubcommand = (
   root: Command,
   subcommand: Subcommand,
@@ -40,9 +62,13 @@ const addSubcommand = (
   const helpInputs = args.includes(FULL_HELP_FLAG) ? 'all' : subcommand.inputsInHelp;
   for (const option of [...(subcommand.options ?? []), ...buildAllInputOptions(helpInputs)]) command.addOption(option);
   command.option(FULL_HELP_FLAG, 'Print this help with every flag.').on('option:help-all', () => command.help());
-  command.action((deployment: string | undefined) => {
+  const namesAfterFlags = collectNamesAfterBooleanFlags(command, args);
+  command.action((argument: string | undefined) => {
     const parsedOptions: ParsedOptions = command.optsWithGlobals();
+    const [deployment, ...otherNames] = namesAfterFlags.concat(argument ?? []);
     if (deployment === undefined) return run(parsedOptions);
+    if (otherNames.length > 0)
+      command.error('error: too many arguments. Name one Deployment, and give a boolean flag only `true` or `false`');
     if (String(parsedOptions['deployment'] ?? deployment) !== deployment)
       command.error('error: the Deployment is named twice, as an argument and with --deployment');
     return run({ ...parsedOptions, deployment });

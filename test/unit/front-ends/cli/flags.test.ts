@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { ALL_COMMANDS } from '../../../../src/config/inputs/commands.ts';
 import { findInputDefinition, INPUTS } from '../../../../src/config/inputs/inputs.ts';
@@ -17,6 +17,7 @@ const parseCommandLine = async (args: readonly string[]): Promise<ParsedOptions>
   const root = buildCommandLineParser({ programName: 'canary-rollout', version: '1.0.0', args }, async (_, options) => {
     parsedOptions = options;
   });
+  for (const command of root.commands) command.configureOutput({ writeErr: () => undefined });
   await root.parseAsync(args, { from: 'user' });
   return parsedOptions;
 };
@@ -56,6 +57,46 @@ test.each(SUBCOMMANDS)(
       const words = args.replace(/ [|<>].*/, '').match(/'[^']*'|\S+/g) ?? [];
       expect((await readFlagInputs([subcommand.name, ...words])).errors).toEqual([]);
     }
+  },
+);
+
+describe.each(INPUTS.filter(({ type }) => type === 'boolean'))('the boolean flag `--$name`', ({ name }) => {
+  test.each([
+    ['FLAG checkout', 'true'],
+    ['FLAG -n shop checkout', 'true'],
+    ['FLAG -- checkout', 'true'],
+    ['checkout FLAG', 'true'],
+    ['FLAG true checkout', 'true'],
+    ['FLAG false checkout', 'false'],
+    ['checkout FLAG false', 'false'],
+    ['FLAG=false checkout', 'false'],
+    ['FLAG checkout FLAG=false', 'false'],
+    // Config validation rejects these values. Read as a name, they would leave the flag on.
+    ['FLAG False checkout', 'False'],
+    ['FLAG=no checkout', 'no'],
+  ])('leaves the Deployment its name in `rollback %s`', async (words, value) => {
+    const { values } = await readFlagInputs(['rollback', ...words.replaceAll('FLAG', `--${name}`).split(' ')]);
+
+    expect(values).toMatchObject({ deployment: 'checkout', [name]: value });
+  });
+
+  test('is unset if its value is an empty shell variable', async () => {
+    const { values } = await readFlagInputs(['rollback', `--${name}`, '', 'checkout']);
+
+    expect(values).toEqual({ deployment: 'checkout' });
+  });
+});
+
+test("does not take another flag's value for a boolean flag", async () => {
+  const { values } = await readFlagInputs(['rollback', '--image', '--sticky', 'checkout']);
+
+  expect(values).toEqual({ deployment: 'checkout', image: '--sticky' });
+});
+
+test.each(['--skip-analysis no checkout', 'checkout --skip-analysis no', '--deployment checkout --skip-analysis no'])(
+  'rejects `rollback %s`, which names two Deployments',
+  async (words) => {
+    await expect(parseCommandLine(['rollback', ...words.split(' ')])).rejects.toMatchObject({ exitCode: 1 });
   },
 );
 
