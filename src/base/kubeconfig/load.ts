@@ -149,7 +149,9 @@ const buildClusterEntryForKubeClient = (
 ): KubeconfigFields => ({
   ...withoutPathsOverriddenByInlineData(cluster, ['certificate-authority']),
   server,
-  ...(proxy === null ? {} : { 'proxy-url': proxy }),
+  // With `socks5`, kubectl lets the proxy resolve the server's name: https://pkg.go.dev/net/http#Transport. The client's
+  // socks-proxy-agent 10.1.1 does that only with `socks5h` (`parseSocksURL`).
+  ...(proxy === null ? {} : { 'proxy-url': proxy.replace(/^socks5h?:/i, 'socks5h:') }),
   // @kubernetes/client-node rejects plain HTTP without `insecure-skip-tls-verify`. `parseServerUrl` has already checked
   // that HTTP is allowed.
   ...(server.startsWith('http:') ? { 'insecure-skip-tls-verify': true } : {}),
