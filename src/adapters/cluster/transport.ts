@@ -1,10 +1,18 @@
 // Sends a single HTTP request to the API server.
 
-import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
+import {
+  type Agent,
+  type ClientRequest,
+  type IncomingMessage,
+  request as requestHttp,
+  validateHeaderValue,
+} from 'node:http';
 import { type RequestOptions, request as requestHttps } from 'node:https';
+import { createSecureContext, TLSSocket } from 'node:tls';
 import type { LoadedKubeconfig } from '../../base/kubeconfig/load.ts';
 import type { LocalFault } from '../../base/ports/cluster.ts';
 import { parseRetryAfter } from '../../base/util/retry-after.ts';
+import { findRejectedCertificate } from '../../base/util/tls-errors.ts';
 import { CredentialError } from './credentials.ts';
 
 /**
@@ -90,6 +98,14 @@ export const fetchApiResponse = async (
   }
 };
 
+const CLOSED_EARLY_MESSAGE =
+  'the connection was closed before the TLS handshake finished. A load balancer or tunnel may have no healthy API server behind it';
+
+/** Node sets one of these two fields when the handshake has finished: https://nodejs.org/api/tls.html#tlssocketauthorized */
+const isConnectionEstablished = ({ socket }: ClientRequest, url: URL): boolean =>
+  url.protocol === 'http:' ||
+  (socket instanceof TLSSocket && (socket.authorized || Boolean(socket.authorizationError)));
+
 /** Sends a request and returns the response with its body unread, so that a watch can stream it. */
 export const openApiResponseStream = async (
   kubeconfig: LoadedKubeconfig,
@@ -102,7 +118,10 @@ export const openApiResponseStream = async (
     const url = new URL(kubeconfig.server + call.path);
     return await new Promise<IncomingMessage>((resolve, reject) => {
       const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, options, resolve);
-      request.on('error', reject);
+      request.on('error', (error) => {
+        const isClosedEarly = getErrorCode(error) === 'ECONNRESET' && !isConnectionEstablished(request, url);
+        reject(isClosedEarly ? new TransportError(CLOSED_EARLY_MESSAGE, true) : error);
+      });
       request.end(call.body ?? undefined);
     });
   } catch (error) {
@@ -116,9 +135,7 @@ const buildRequestOptions = async (
   userAgent: string,
   signal: AbortSignal,
 ): Promise<RequestOptions> => {
-  // `timeout` closes only idle connections. An active request is limited by the abort signal instead.
-  const options: RequestOptions = { timeout: IDLE_CONNECTION_TIMEOUT_MS };
-  await kubeconfig.config.applyToHTTPSOptions(options);
+  const options = await readConnectionOptions(kubeconfig);
   signal.throwIfAborted();
   if (typeof options.agent === 'object') configureHttpAgent(options.agent, options);
   const lengthHeader = call.body === null ? {} : { 'Content-Length': String(Buffer.byteLength(call.body)) };
@@ -134,6 +151,39 @@ const buildRequestOptions = async (
   };
   return { ...options, method: call.method, headers, signal };
 };
+
+/**
+ * Reads and validates the kubeconfig's TLS settings, credentials and proxy. The kubeconfig is blamed only for an error
+ * in this step, because a network error can look the same.
+ */
+const readConnectionOptions = async (kubeconfig: LoadedKubeconfig): Promise<RequestOptions> => {
+  // `timeout` closes only idle connections. An active request is limited by the abort signal instead.
+  const options: RequestOptions = { timeout: IDLE_CONNECTION_TIMEOUT_MS };
+  try {
+    await kubeconfig.config.applyToHTTPSOptions(options);
+    const { ca, cert, key } = options;
+    if (kubeconfig.server.startsWith('https:') && (cert ?? key) !== undefined) createSecureContext({ ca, cert, key });
+    for (const [name, value] of Object.entries({ ...options.headers, ...kubeconfig.headers }))
+      validateHeaderValue(name, String(value));
+    return options;
+  } catch (error) {
+    const fault = error instanceof Error ? describeKubeconfigFault(error) : null;
+    throw fault === null ? error : new TransportError(fault, false, 'kubeconfig');
+  }
+};
+
+/** Node's message is not shown, because it can quote a path, and users sometimes paste the private key in its place. */
+const describeKubeconfigFault = (error: Error): string | null => {
+  const code = getErrorCode(error);
+  if ('syscall' in error)
+    return `a file referenced by the kubeconfig cannot be read (${code}); \`kubectl config view --raw --flatten --minify\` prints a self-contained kubeconfig, and inline content needs a key ending in \`-data\`, such as \`certificate-authority-data\``;
+  if (code.startsWith('ERR_OSSL')) return `the client certificate and key are not a matching pair in PEM (${code})`;
+  if (code === 'ERR_INVALID_CHAR')
+    return 'the token or the impersonated user has a line break or a non-ASCII character';
+  return code === 'ERR_INVALID_URL' ? "the kubeconfig's `proxy-url`, or else HTTPS_PROXY, is not a URL" : null;
+};
+
+const getErrorCode = (error: Error): string => ('code' in error && typeof error.code === 'string' ? error.code : '');
 
 /**
  * Enables keep-alive and updates the client certificate on the HTTP agent of @kubernetes/client-node. By default that
@@ -166,21 +216,18 @@ const asTransportError = (error: unknown, signal: AbortSignal): TransportError =
     return new TransportError(isDeadline ? 'the request timed out' : 'the request was cancelled', isDeadline);
   }
   if (!(error instanceof Error)) return new TransportError('the connection failed', true);
-  const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
-  if (/CERT|SIGNATURE/.test(code))
-    return new TransportError(`the server's certificate is not trusted (${code})`, false);
-  // Node's error is not shown because it quotes the path, and users sometimes paste the private key where its path
-  // belongs.
-  if (code === 'ENOENT' || 'path' in error) {
+  const code = getErrorCode(error);
+  const certificate = findRejectedCertificate(code);
+  if (certificate === 'server') return new TransportError(`the server's certificate is not trusted (${code})`, false);
+  if (certificate === 'client')
+    return new TransportError(`the server requires a client certificate that it trusts (${code})`, false);
+  // The Kubernetes client tunnels with hpagent 1.2.0, which reports the proxy's status only in this message (index.js).
+  const proxyStatus = Number(/^Bad response: (\d+)/.exec(error.message)?.[1] ?? 0);
+  if (proxyStatus > 0)
     return new TransportError(
-      `a file referenced by the kubeconfig cannot be read (${code}); \`kubectl config view --raw --flatten --minify\` prints a self-contained kubeconfig, and inline content needs a key ending in \`-data\`, such as \`certificate-authority-data\``,
-      false,
-      'kubeconfig-file',
+      `the proxy refused to connect (${proxyStatus})`,
+      proxyStatus === 429 || proxyStatus >= 500,
     );
-  }
-  if (error.message.startsWith('Bad response: ')) {
-    return new TransportError(`the proxy refused to connect (${error.message.slice(14)})`, false);
-  }
   if (code === 'ECONNRESET') return new ResetError(error.message || code, true);
   return new TransportError(error.message || code || 'the connection failed', true);
 };

@@ -2,7 +2,7 @@ import type { KubeObject, WriteRequest } from '../kube/objects.ts';
 import type { ListRef, ObjectRef, ResourceKind } from '../kube/refs.ts';
 
 /** The cause of a failure on the runner itself, before any request reached the API server. */
-export type LocalFault = 'credential-plugin' | 'kubeconfig-file';
+export type LocalFault = 'credential-plugin' | 'kubeconfig';
 
 /** A field on which a server-side apply failed, and the manager that owns it. */
 export interface FieldConflict {

@@ -3,7 +3,13 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { createHttpClient } from '../../../src/adapters/system/http/http.ts';
 import { isBlockedHost, isBlockedIpAddress } from '../../../src/adapters/system/http/refused-address.ts';
 import type { HttpOptions } from '../../../src/base/ports/http.ts';
-import { startTestHttpProxy, startTestHttpServer } from './server.ts';
+import {
+  createTestCertificate,
+  forwardToPort,
+  startTestHttpProxy,
+  startTestHttpServer,
+  startTestTcpServer,
+} from './server.ts';
 
 const SECRET = 'Bearer s3cr3t-t0k3n';
 const cleanups: (() => Promise<void>)[] = [];
@@ -141,6 +147,31 @@ describe('a GET request', () => {
     expect(await createHttpClient({ env: {} }).get('file:///etc/passwd', buildHttpOptions())).toMatchObject({
       kind: 'unreachable',
     });
+  });
+});
+
+describe('an HTTPS request', () => {
+  const certificate = createTestCertificate('store.example');
+
+  test('retries a GET if the connection closes during the TLS handshake', async () => {
+    const server = await startServerWithCleanup((_request, response) => response.end('ok'), certificate);
+    const balancer = await startTestTcpServer((socket, connectionNumber) =>
+      connectionNumber === 1 ? socket.resume().end() : forwardToPort(socket, server.port),
+    );
+    cleanups.push(balancer.close);
+
+    const options = buildHttpOptions({ ca: certificate.cert });
+    const result = await createHttpClient({ env: {} }).get(`https://127.0.0.1:${balancer.port}`, options);
+
+    expect(result).toMatchObject({ kind: 'answer', body: 'ok' });
+  });
+
+  test("does not blame the server's certificate if the server requires one from the client", async () => {
+    const server = await startServerWithCleanup(() => {}, { ...certificate, requestCert: true });
+
+    const result = await createHttpClient({ env: {} }).get(server.origin, buildHttpOptions({ ca: certificate.cert }));
+
+    expect(result).toEqual({ kind: 'unreachable', message: expect.stringContaining('client certificate') });
   });
 });
 

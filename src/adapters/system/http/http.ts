@@ -8,6 +8,7 @@ import type { AnyMethodHttp, Http, HttpFailure, HttpOptions, HttpResult } from '
 import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
 import { createSecretRedactor } from '../../../base/util/redact.ts';
 import { parseRetryAfter } from '../../../base/util/retry-after.ts';
+import { findRejectedCertificate } from '../../../base/util/tls-errors.ts';
 import { buildAgentProxyOptions } from './proxy.ts';
 import {
   BLOCKED_ADDRESS_ERROR_CODE,
@@ -147,15 +148,13 @@ const sendRequestOnce = async (url: URL, request: RequestInit): Promise<HttpAnsw
 const isTransientFailure = (result: HttpAnswer | Error): boolean => {
   if (!(result instanceof Error)) return result.status >= 500 && result.retryAfterMs === null;
   const { code, type } = getErrorCodeAndType(result);
-  return code !== BLOCKED_ADDRESS_ERROR_CODE && type !== 'max-size' && !isCertificateErrorCode(code);
+  return code !== BLOCKED_ADDRESS_ERROR_CODE && type !== 'max-size' && findRejectedCertificate(code) === null;
 };
 
 const getErrorCodeAndType = (error: Error): { code: string; type: string } => ({
   code: 'code' in error && typeof error.code === 'string' ? error.code : '',
   type: 'type' in error && typeof error.type === 'string' ? error.type : '',
 });
-
-const isCertificateErrorCode = (code: string): boolean => /CERT|SIGNATURE|ERR_TLS/.test(code);
 
 /**
  * These error codes mean that the connection closed before the response was complete. node-fetch uses
@@ -182,7 +181,9 @@ const describeRequestFailure = (
       `the response is larger than ${(options.maxResponseBytes ?? MAX_BODY_BYTES) / 1024 / 1024} MiB`,
       'too-large',
     ];
-  if (isCertificateErrorCode(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
+  const certificate = findRejectedCertificate(code);
+  if (certificate === 'server') return [`the TLS certificate is not trusted (${code})`, 'certificate'];
+  if (certificate === 'client') return [`the server requires a client certificate, which is not supported (${code})`];
   // In Node.js 24.5, this error quotes the proxy's URL with its password (lib/https.js, `establishTunnel`).
   if (code === 'ERR_PROXY_TUNNEL') return [`the proxy refused to connect${formatProxyStatus(error.message)}`];
   // node-fetch starts its error message with the whole URL, including the query string. That prefix is removed, which

@@ -37,7 +37,7 @@ const formatConnectionAdvice = (server: string, problem: CallProblem): string =>
   if (kind === 'unauthorised')
     return `Check that ${server} is the right cluster and that the credentials are still valid.`;
   if (localCause === 'credential-plugin') return `Fix the credential plugin. No request was sent to ${server}.`;
-  if (localCause === 'kubeconfig-file') return `Fix the kubeconfig. No request was sent to ${server}.`;
+  if (localCause === 'kubeconfig') return `Fix the kubeconfig. No request was sent to ${server}.`;
   return kind === 'unreachable' && LOOPBACK_SERVER_URL.test(server)
     ? `${server} is a local address of this machine. If the cluster runs elsewhere, set \`server\` in the kubeconfig to its external address.`
     : `Check that ${server} is the right cluster, that this machine can reach it, and that the credentials are still valid.`;
