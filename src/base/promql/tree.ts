@@ -5,8 +5,21 @@ import { findPlaceholders } from '../model/placeholders.ts';
 
 export type { SyntaxNode };
 
-/** Parses any text into a syntax tree. Parts that are not valid PromQL become error nodes. */
-export const parseSyntaxTree = (query: string): SyntaxNode => parser.parse(query).topNode;
+/**
+ * Parses any text into a syntax tree. Parts that are not valid PromQL become error nodes.
+ *
+ * So does a dot or a non-ASCII letter in an unquoted name. The parser allows those, but Prometheus does so only since
+ * 3.17 (CHANGELOG.md, #20169). Quoted names work in every 3.x release.
+ */
+export const parseSyntaxTree = (query: string): SyntaxNode => {
+  const top = parser.parse(query).topNode;
+  let text = query;
+  top.cursor().iterate(({ name, from, to }) => {
+    if (name !== 'Identifier' && name !== 'LabelName') return;
+    text = text.slice(0, from) + text.slice(from, to).replaceAll(/[^\w:]/g, '?') + text.slice(to);
+  });
+  return text === query ? top : parser.parse(text).topNode;
+};
 
 /** Replaces each placeholder with a valid token of the same length, so that offsets still match the user's query. */
 const replacePlaceholdersWithTokens = (query: string): string => {
