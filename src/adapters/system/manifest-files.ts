@@ -6,8 +6,8 @@ import {
   MAX_MANIFEST_MIB,
   measureSizeWithAliasesExpanded,
 } from '../../base/kube/manifests/read.ts';
-import { detectTextEncoding } from '../../base/kubeconfig/text.ts';
 import type { ManifestFiles } from '../../base/ports/whole-release.ts';
+import { decodeText } from '../../base/util/decode-text.ts';
 
 /** The folders from which manifests may be read. */
 export interface ManifestRoots {
@@ -47,12 +47,6 @@ const findKustomizationFolder = (path: string): string | null => {
   return KUSTOMIZATION_FILE_NAMES.includes(basename(path)) ? dirname(path) : null;
 };
 
-/** Decodes a manifest as kubectl does, with U+FFFD for each invalid byte. Returns null for a binary file. */
-const decodeManifest = (bytes: Uint8Array): string | null => {
-  const text = new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
-  return text.includes('\0') ? null : text;
-};
-
 const readManifestFiles = (workspace: string, paths: readonly string[]): ManifestFiles => {
   if (paths.reduce((sum, path) => sum + statSync(path).size, 0) > MAX_MANIFEST_BYTES)
     return rejectManifestPath(`is larger than ${MAX_MANIFEST_MIB} MiB`);
@@ -60,8 +54,9 @@ const readManifestFiles = (workspace: string, paths: readonly string[]): Manifes
   let remainingBytes = MAX_MANIFEST_BYTES;
   for (const fullPath of paths) {
     const path = relative(workspace, fullPath).replaceAll(sep, '/');
-    const text = decodeManifest(readFileSync(fullPath));
-    if (text === null) return rejectManifestPath(`has a file that is not UTF-8: ${path}`);
+    const decoded = decodeText(readFileSync(fullPath));
+    if (!decoded.ok) return rejectManifestPath(`cannot be read: ${path} ${decoded.problem}`);
+    const text = decoded.value;
     // The sizes of all files, with YAML aliases expanded, are added up. The manifest parser limits only each single
     // file, so many small files could otherwise exceed the total limit.
     remainingBytes -= measureSizeWithAliasesExpanded(text, remainingBytes);

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join, posix, relative, sep } from 'node:path';
-import { detectTextEncoding } from '../../../base/kubeconfig/text.ts';
-import { ok, problem, type Result } from '../../../base/util/units.ts';
+import { decodeText } from '../../../base/util/decode-text.ts';
+import { ok, type Result } from '../../../base/util/units.ts';
 
 const DEFAULT_MAX_FILE_KIB = 256;
 
@@ -47,44 +47,10 @@ export const readWorkspaceFile = (workspace: string, path: string, limitKib = DE
 };
 
 /**
- * Decodes a user's file as UTF-8 or UTF-16. Other encodings are rejected, because a non-ASCII letter would reach the
- * cluster as `�`. The error is a sentence fragment that does not quote the file.
- *
- * In Windows PowerShell 5.1, `>` writes UTF-16 and `Set-Content` writes the ANSI code page:
- * https://learn.microsoft.com/powershell/module/microsoft.powershell.core/about/about_character_encoding
+ * Decodes a file that may be YAML. A lone carriage return becomes a newline, because the YAML parser does not treat it
+ * as a line ending. A comment on the first line would otherwise hide the whole file.
  */
 export const decodeUserFile = (bytes: Uint8Array): Result<string, string> => {
-  const encoding = detectTextEncoding(bytes);
-  try {
-    // A lone carriage return is converted to a newline, because the YAML parser does not treat it as a line ending. A
-    // comment on the first line would otherwise hide the whole file.
-    return ok(new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r(?!\n)/g, '\n'));
-  } catch {
-    const lineHint =
-      encoding === 'utf-8' ? ` (line ${findFirstNonUtf8Line(bytes)} has a character in another encoding)` : '';
-    return problem(`is not UTF-8${lineHint}. Save it as UTF-8, in PowerShell with \`-Encoding utf8\``);
-  }
-};
-
-/** Each line can be validated separately, because the newline byte never occurs inside a multi-byte UTF-8 character. */
-const findFirstNonUtf8Line = (bytes: Uint8Array): number =>
-  splitBytesIntoLines(bytes).findIndex((line) => !isUtf8(line)) + 1;
-
-const splitBytesIntoLines = (bytes: Uint8Array): readonly Uint8Array[] => {
-  const lines: Uint8Array[] = [];
-  let start = 0;
-  for (let end = bytes.indexOf(10); end >= 0; end = bytes.indexOf(10, start)) {
-    lines.push(bytes.subarray(start, end));
-    start = end + 1;
-  }
-  return [...lines, bytes.subarray(start)];
-};
-
-const isUtf8 = (bytes: Uint8Array): boolean => {
-  try {
-    new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-    return true;
-  } catch {
-    return false;
-  }
+  const text = decodeText(bytes);
+  return text.ok ? ok(text.value.replace(/\r(?!\n)/g, '\n')) : text;
 };

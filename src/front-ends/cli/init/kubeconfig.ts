@@ -1,9 +1,10 @@
 // The `kubeconfig` subcommand wraps a ServiceAccount token in a kubeconfig for CI. The token comes from kubectl,
 // because this tool's client never reads Secret data.
 import { readFileSync } from 'node:fs';
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { loadKubeconfig } from '../../../base/kubeconfig/load.ts';
 import { buildKubeconfigRejection } from '../../../base/model/rejection.ts';
+import { decodeText } from '../../../base/util/decode-text.ts';
 import { getErrorMessage } from '../../../base/util/format.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { CliContext } from '../subcommand.ts';
@@ -19,7 +20,8 @@ const PRIVATE_HOST_PATTERN =
 export const printKubeconfig = async (cli: CliContext): Promise<number> => {
   const { inputs, env, log } = cli.run;
   const { kubeconfig = null, context = null, namespace } = inputs.values;
-  const token = process.stdin.isTTY ? '' : (await text(process.stdin)).trim();
+  const piped = process.stdin.isTTY ? null : decodeText(await buffer(process.stdin));
+  const token = piped?.ok === true ? piped.value.trim() : '';
   if (!/^[\w.~+/=-]+$/.test(token))
     return printWhySubcommandStopped(
       cli,

@@ -67,3 +67,9 @@ test('decodes a UTF-16 manifest, and rejects a binary file', () => {
   expect(find('k8s/a.yaml')).toMatchObject({ files: [{ text: 'a: é' }] });
   expect(find('k8s/b.yaml')).toMatchObject({ kind: 'refused' });
 });
+
+test('rejects a manifest in Latin-1 instead of changing its value, and names the file and line', () => {
+  const { find } = createWorkspace({ 'a.yaml': Buffer.from('a: 1\nb: Café', 'latin1') });
+
+  expect(find('k8s')).toEqual({ kind: 'refused', why: expect.stringMatching(/k8s\/a\.yaml .*line 2/) });
+});

@@ -9,7 +9,6 @@ test.each([
   ['UTF-8 with a BOM', Buffer.from(`\uFEFF${NON_ASCII_YAML}`)],
   ["UTF-16 with a BOM, as PowerShell's `>` writes it", UTF16_WITH_BOM],
   ['big-endian UTF-16', Buffer.from(UTF16_WITH_BOM).swap16()],
-  ['UTF-16 without a BOM', UTF16_WITH_BOM.subarray(2)],
 ])('decodes a file in this encoding: %s', (_, bytes) => {
   expect(decodeUserFile(bytes)).toEqual({ ok: true, value: NON_ASCII_YAML });
 });
@@ -25,6 +24,20 @@ test('rejects a file that is not valid UTF-8, and names the line', () => {
   const result = decodeUserFile(Buffer.from(NON_ASCII_YAML, 'latin1'));
 
   expect(result).toMatchObject({ ok: false, problem: expect.stringContaining('is not UTF-8 (line 2 ') });
+});
+
+test('rejects UTF-16 without a BOM', () => {
+  expect(decodeUserFile(UTF16_WITH_BOM.subarray(2))).toMatchObject({
+    problem: expect.stringContaining('byte-order mark'),
+  });
+});
+
+test('keeps a replacement character that a valid file contains', () => {
+  expect(decodeUserFile(Buffer.from('a: \uFFFD'))).toEqual({ ok: true, value: 'a: \uFFFD' });
+});
+
+test('rejects undecodable bytes in a file that also contains a replacement character', () => {
+  expect(decodeUserFile(Buffer.concat([Buffer.from('a: \uFFFD'), Uint8Array.of(0xe9)]))).toMatchObject({ ok: false });
 });
 
 test('rejects a UTF-16 file that ends in the middle of a character', () => {
