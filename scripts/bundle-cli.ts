@@ -15,7 +15,6 @@ const LAZY_LIBRARIES = [
   '@prometheus-io/lezer-promql',
   'log-update',
   're2js',
-  'jsonpath-plus',
   'openid-client',
   'socks',
   'socks-proxy-agent',

@@ -14,12 +14,6 @@ interface BundledPackage {
 
 const PACKAGE_PATH = /(?:node_modules\/(?<name>(?:@[^/]+\/)?[^/]+)\/)+/;
 
-/**
- * These packages ship with their dependencies compiled in, so no bundler reports those. The lock file does not know the
- * compiled versions either. The SBOM names the oldest that each range allows, so that a scanner misses no advisory.
- */
-const PACKAGES_WITH_INLINED_DEPENDENCIES = ['jsonpath-plus'];
-
 const listPackages = (bundledFiles: readonly string[]): readonly BundledPackage[] => {
   const { packages } = JSON.parse(readRepositoryFile('package-lock.json'));
   const packagesById = new Map<string, BundledPackage>();
@@ -29,11 +23,6 @@ const listPackages = (bundledFiles: readonly string[]): readonly BundledPackage[
     const path = folder.slice(0, -1);
     if (!(path in packages)) throw new Error(`${file} is bundled, but package-lock.json does not list ${path}`);
     packagesById.set(`${name} ${packages[path].version}`, { ...packages[path], path, name });
-    if (!PACKAGES_WITH_INLINED_DEPENDENCIES.includes(name)) continue;
-    for (const [dependency, range] of Object.entries<string>(packages[path].dependencies)) {
-      const inlined = { path: `node_modules/${dependency}`, name: dependency, version: range.replace(/^\D+/, '') };
-      packagesById.set(`${dependency} ${inlined.version}`, { ...packages[inlined.path], ...inlined });
-    }
   }
   return [...packagesById.keys()].sort().flatMap((id) => packagesById.get(id) ?? []);
 };

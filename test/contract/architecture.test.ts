@@ -23,8 +23,8 @@ const LAYERS: readonly (readonly string[])[] = [
   ['base/util'],
   // These four folders refer to each other's types, and count as one.
   MODEL,
-  ['base/ports', 'base/kubeconfig', 'base/kube/manifests'],
-  ['base/calls', 'base/traffic', 'core/analysis', 'core/workloads'],
+  ['base/ports', 'base/kube/manifests'],
+  ['base/kubeconfig', 'base/calls', 'base/traffic', 'core/analysis', 'core/workloads'],
   ['base/stored'],
   ['core/rollout/machine'],
   ['core/rollout/reconciler'],
@@ -81,7 +81,6 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@clack/prompts': ['front-ends/cli'],
   'log-update': ['front-ends/cli'],
   re2js: ['base/promql', 'base/model', 'base/util'],
-  'jsonpath-plus': ['adapters/cluster'],
   'markdown-table': ['migrate', 'report'],
 };
 

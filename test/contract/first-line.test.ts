@@ -16,11 +16,11 @@ const listTransitiveRuntimeImports = (file: string): ReadonlySet<string> => {
   return modules;
 };
 
-test('the action loads no library except `yaml` before its first log line', () => {
+test('the action loads no library except those that read a kubeconfig before its first log line', () => {
   const libraries = [...listTransitiveRuntimeImports('src/front-ends/action/start.ts')].filter(
     (name) => !/^(src\/|node:)/.test(name),
   );
 
-  // `yaml` is needed to find the secrets in a kubeconfig, and mask them before anything is logged.
-  expect(libraries.sort()).toEqual(['yaml']);
+  // Both are needed to find the secrets in a kubeconfig, and mask them before anything is logged.
+  expect(libraries.sort()).toEqual(['@exodus/bytes/encoding-lite.js', 'yaml']);
 });

@@ -11,10 +11,6 @@ test.each(SBOMS)('%s lists direct and indirect dependencies but no tool, and a r
   expect(readRepositoryFile('.github/workflows/release.yml')).toMatch(new RegExp(`gh release create .* ${file} `));
 });
 
-test.each(SBOMS)('%s lists the packages that are compiled into jsonpath-plus', (file) => {
-  expect(listPackages(file)).toEqual(expect.arrayContaining(['jsep', '@jsep-plugin/assignment', '@jsep-plugin/regex']));
-});
-
 test.each(['@clack/prompts', 'commander', 'log-update'])('only the CLI bundles %s', (name) => {
   expect(SBOMS.map((file) => listPackages(file).includes(name))).toEqual([false, true]);
 });

@@ -5,11 +5,11 @@ import { readFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
 import type { ProcessEnvironment } from '../../base/kubeconfig/files.ts';
 import { type LoadedKubeconfig, OWN_AUTH_PROVIDER } from '../../base/kubeconfig/load.ts';
-import { decodeTextFile } from '../../base/kubeconfig/text.ts';
 import type { RenewableCredential } from '../../base/kubeconfig/user.ts';
+import { decodeText } from '../../base/util/decode-text.ts';
 
 /** A credential plugin that runs for this long is assumed to be hung or waiting for user input. */
-export const PLUGIN_TIMEOUT_MS = 30_000;
+const PLUGIN_TIMEOUT_MS = 30_000;
 /** A credential is renewed this long before it expires, so that it cannot expire while a request is in flight. */
 const RENEW_EARLY_MS = 60_000;
 const TOKEN_FILE_READ_INTERVAL_MS = 30_000;
@@ -103,14 +103,15 @@ export const registerCredentialProvider = (
 /** The error does not quote the `tokenFile` path, because users sometimes put the token itself there. */
 const readTokenFile = ({ path, fallbackToken }: RenewableCredential & { readonly kind: 'token-file' }): Credential => {
   const token = readFileTextOrEmpty(path) || fallbackToken;
-  if (token === null) throw new CredentialError("the kubeconfig's tokenFile cannot be read, or is empty", false);
+  if (token === null)
+    throw new CredentialError("the kubeconfig's tokenFile cannot be read as text, or is empty", false);
   return { token, cert: null, key: null, expiresAt: null };
 };
 
 const readFileTextOrEmpty = (path: string): string => {
   try {
-    const bytes = readFileSync(path);
-    return (decodeTextFile(bytes) ?? bytes.toString('utf8')).trim();
+    const text = decodeText(readFileSync(path));
+    return text.ok ? text.value.trim() : '';
   } catch {
     return '';
   }

@@ -14,7 +14,6 @@ import {
   registerCredentialProvider,
   runPluginInteractively,
 } from './credentials.ts';
-import { registerLegacyAuthProvider } from './legacy-auth-provider.ts';
 import { type ApiCall, type ApiResponse, fetchApiResponse, TooLargeError, TransportError } from './transport.ts';
 
 // Sends API requests with retries, and reloads the kubeconfig when credentials expire.
@@ -139,7 +138,6 @@ const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<Ap
       return credential;
     });
   }
-  registerLegacyAuthProvider(kubeconfig, options.env, (token) => secrets.add(token));
   const cloudLogin = findExpiringLogin(kubeconfig, options.env, Date.now());
   return ok({
     kubeconfig,

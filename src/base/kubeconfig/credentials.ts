@@ -54,14 +54,12 @@ const listSecretsInField = (key: string, field: unknown): readonly string[] => {
   if (!isSecret) return [];
   const text = String(field);
   const secrets = [...listPrintableSecretForms(text)];
-  if (BEARER_PREFIX.test(text)) secrets.push(withoutBearerPrefix(text));
+  if (BEARER_PREFIX.test(text)) secrets.push(text.replace(BEARER_PREFIX, '').trim());
   return secrets;
 };
 
-const BEARER_PREFIX = /^\s*bearer\s+(?=\S)/i;
-
-/** Strips a leading `Bearer`. The bare token is the value that is sent, so it must be masked too. */
-export const withoutBearerPrefix = (token: string): string => token.replace(BEARER_PREFIX, '').trim();
+/** A token may be copied from a header together with `Bearer`. The bare token must be masked too. */
+export const BEARER_PREFIX = /^\s*bearer\s+(?=\S)/i;
 
 /** Checks one `{name, value}` entry of an exec plugin's `env` for a secret. */
 const listSecretsInEnvVariable = (entry: unknown): readonly string[] => {

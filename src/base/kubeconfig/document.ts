@@ -1,9 +1,11 @@
 // Parses and merges kubeconfig documents.
 
 import { isAbsolute, join, sep } from 'node:path';
-import { isMap, parseAllDocuments } from 'yaml';
+import { isMap, parseAllDocuments, type YAMLError } from 'yaml';
 import type { RuleId } from '../findings/catalog/index.ts';
+import { describeYamlSyntaxError, findPasteMistake, UNKNOWN_ALIAS } from '../kube/manifests/syntax-errors.ts';
 import { ok, problem, type Result } from '../util/units.ts';
+import { describeKubeconfigDamage, describeLostLineBreaks } from './text.ts';
 
 export type KubeconfigFields = Readonly<Record<string, unknown>>;
 
@@ -26,6 +28,13 @@ export interface KubeconfigProblem {
 export const createKubeconfigError = (rule: RuleId, message: string): Result<never, KubeconfigProblem> =>
   problem({ rule, message });
 
+const KUBECONFIG_FORMS_ADVICE =
+  'Use the unchanged output of `kubectl config view --raw --flatten --minify`. The `kubeconfig` input takes it as a path, as YAML or in base64. Store it with `gh secret set KUBECONFIG < FILE`';
+
+/** Creates the error for a text that is no kubeconfig, with advice that shows the accepted forms. */
+export const createKubeconfigFormError = (rule: RuleId, message: string): Result<never, KubeconfigProblem> =>
+  problem({ rule, message, advice: KUBECONFIG_FORMS_ADVICE });
+
 export const asKubeconfigFields = (value: unknown): KubeconfigFields =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : {};
 export const asKubeconfigEntries = (value: unknown): readonly KubeconfigFields[] =>
@@ -38,8 +47,8 @@ export const asKubeconfigString = (value: unknown): string =>
 
 /**
  * Parses one kubeconfig file, or inline kubeconfig content, which may be incomplete until it is merged with others.
- * `directory` is the file's directory, or null for inline content. Errors give only a line number, because the parser's
- * messages quote the text.
+ * `directory` is the file's directory, or null for inline content. Errors do not use the parser's messages, because
+ * those quote the text.
  *
  * As in client-go v0.36.3 (tools/clientcmd/loader.go, `Load`), the first YAML document and the last of two duplicate
  * keys are used.
@@ -49,12 +58,14 @@ export const readKubeconfigDocument = (
   directory: string | null,
   where: string,
 ): Result<KubeconfigDocument, KubeconfigProblem> => {
+  const damage = describeKubeconfigDamage(text);
+  if (damage !== null) return createKubeconfigFormError('kubeconfig-unreadable', `Cannot read ${where}: ${damage}`);
   const content = parseFirstYamlDocument(text);
   if (!content.ok)
-    return createKubeconfigError('kubeconfig-unreadable', `Cannot parse ${where} as YAML${content.problem}`);
+    return createKubeconfigFormError('kubeconfig-unreadable', `Cannot parse ${where} as YAML${content.problem}`);
   const { first, hasMore } = content.value;
   if (first !== null && typeof first !== 'object') {
-    return createKubeconfigError(
+    return createKubeconfigFormError(
       'kubeconfig-wrong-content',
       `Expected a kubeconfig in ${where}, but found a single value`,
     );
@@ -87,18 +98,37 @@ const parseFirstYamlDocument = (
     const [document, ...laterDocuments] = [
       ...parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: 'error' }),
     ];
-    const [error] = document?.errors ?? [];
-    if (error !== undefined)
-      return problem(error.linePos === undefined ? '' : formatErrorLineHint(error.linePos[0].line, text));
+    const errors = document?.errors ?? [];
+    if (errors.some(({ code }) => code === 'RESOURCE_EXHAUSTION')) return problem(`: ${TOO_DEEP}`);
+    const [error] = errors;
+    const pasteMistake = findPasteMistake(text, error?.linePos?.[0].line ?? 0);
+    if (pasteMistake !== null) return problem(` (line ${pasteMistake.line}): ${pasteMistake.message}`);
+    if (error !== undefined) return problem(describeSyntaxError(error, text));
     return ok({ first: document?.toJS() ?? null, hasMore: laterDocuments.some(({ contents }) => isMap(contents)) });
-  } catch {
-    return problem('');
+  } catch (error) {
+    return problem(`: ${describeThrownYamlError(error)}`);
   }
 };
 
-/** A syntax error on the last line suggests that the kubeconfig was truncated. */
-const formatErrorLineHint = (line: number, text: string): string =>
-  ` (line ${line})${line < text.trimEnd().split('\n').length ? '' : '. The error is on the last line, so the content may be truncated'}`;
+const TOO_DEEP = 'it is nested too deeply, far beyond the few levels of a kubeconfig';
+
+const describeSyntaxError = (error: YAMLError, text: string): string => {
+  const lostLineBreaks = describeLostLineBreaks(text);
+  if (lostLineBreaks !== null) return `: ${lostLineBreaks}`;
+  const line = error.linePos?.[0].line ?? 1;
+  const isLastLine = line >= text.trimEnd().split('\n').length;
+  const suffix = isLastLine ? '. The error is on the last line, so the content may be truncated' : '';
+  return ` (line ${line}): ${describeYamlSyntaxError(error, text)}${suffix}`;
+};
+
+/** `yaml` 2.9.1 throws a ReferenceError for an alias that it cannot or will not expand (nodes/Alias.js). */
+const describeThrownYamlError = (error: unknown): string => {
+  if (error instanceof RangeError) return TOO_DEEP;
+  if (!(error instanceof ReferenceError)) return 'a `<<` merge key or a tag has an invalid value';
+  return error.message.startsWith('Excessive alias count')
+    ? 'its aliases expand too often. Replace them with their values'
+    : UNKNOWN_ALIAS;
+};
 
 /**
  * Merges kubeconfig files. If two files define the same name, the first file's entry is used whole. The first

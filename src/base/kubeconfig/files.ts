@@ -3,16 +3,18 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
+import { decodeText } from '../util/decode-text.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import {
   createKubeconfigError,
+  createKubeconfigFormError,
   isEmptyKubeconfig,
   type KubeconfigDocument,
   type KubeconfigProblem,
   mergeKubeconfigDocuments,
   readKubeconfigDocument,
 } from './document.ts';
-import { classifyKubeconfigInput, decodeTextFile } from './text.ts';
+import { classifyKubeconfigInput } from './text.ts';
 
 export type ProcessEnvironment = Readonly<Record<string, string | undefined>>;
 
@@ -42,7 +44,8 @@ type KubeconfigResult = Result<FoundKubeconfig, KubeconfigProblem>;
  */
 export const HOME_KUBECONFIG = '~/.kube/config';
 const SERVICE_ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
-const STORE_SECRET_ADVICE = 'Set the secret directly from the file: gh secret set KUBECONFIG < FILE';
+const INPUT_ORIGIN = 'the kubeconfig input';
+const VARIABLE_ORIGIN = '$KUBECONFIG';
 const NOT_FOUND_MESSAGE =
   'No kubeconfig found. Set the `kubeconfig` input or $KUBECONFIG, or run inside the cluster. Unavailable secrets are empty: environment secrets need `environment:` in the job, and workflows from forks get no secrets';
 
@@ -57,9 +60,8 @@ const NOT_FOUND_MESSAGE =
  */
 export const findKubeconfig = (sources: KubeconfigSources): KubeconfigResult => {
   const kubeconfigVariable = (sources.env['KUBECONFIG'] ?? '').trim();
-  if (sources.kubeconfig !== null) return readKubeconfigInput(sources.kubeconfig, 'the kubeconfig input', sources);
-  if (kubeconfigVariable.replaceAll(delimiter, '') !== '')
-    return readKubeconfigInput(kubeconfigVariable, '$KUBECONFIG', sources);
+  if (sources.kubeconfig !== null) return readKubeconfigInput(sources.kubeconfig, sources);
+  if (kubeconfigVariable.replaceAll(delimiter, '') !== '') return readKubeconfigVariable(kubeconfigVariable, sources);
   const homeKubeconfig = readHomeKubeconfig(sources.env);
   if (homeKubeconfig !== null && !homeKubeconfig.ok) return homeKubeconfig;
   const hasContext =
@@ -84,45 +86,24 @@ const formatKubeconfigNotFound = (environment: ProcessEnvironment): string => {
     : `No kubeconfig found. $${name} is set, but the action does not read it. Use \`kubeconfig: \${{ env.${name} }}\``;
 };
 
-/** Matches a value that is only a shell variable, such as `$NAME`. No shell expands it in a workflow input. */
-const SHELL_VARIABLE = /^\$(?:\{(\w+)\}|(\w+))$/;
-
-/**
- * Reads the kubeconfig from a value that is either its content or a list of paths. Errors never quote the value, even
- * if it looks like a path, because it may be a secret.
- */
-const readKubeconfigInput = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
-  const [, bracedName, name = bracedName] = SHELL_VARIABLE.exec(input.trim()) ?? [];
-  if (name !== undefined) {
-    const value = sources.env[name];
-    if (value) return readKubeconfigInput(value, `$${name}`, { ...sources, env: {} });
-    return createKubeconfigError(
-      'kubeconfig-missing',
-      `The variable named in ${origin} is not set. Use \`\${{ secrets.NAME }}\``,
-    );
-  }
-  const lines = parsePathPerLine(input, sources.env);
-  if (lines !== null) return readKubeconfigFromPaths(lines.join(delimiter), origin, sources);
+/** Errors never quote the input, even if it looks like a path, because it may be a secret. */
+const readKubeconfigInput = (input: string, sources: KubeconfigSources): KubeconfigResult => {
   const text = classifyKubeconfigInput(input);
   if (text.kind === 'damaged')
-    return createKubeconfigError('kubeconfig-unreadable', `Cannot read ${origin}: ${text.why}. ${STORE_SECRET_ADVICE}`);
-  if (text.kind === 'path') return readKubeconfigFromPaths(text.path, origin, sources);
-  const document = readKubeconfigDocument(text.text, null, origin);
-  return document.ok ? requireClusterInKubeconfig(document.value, origin) : document;
+    return createKubeconfigFormError('kubeconfig-unreadable', `Cannot read ${INPUT_ORIGIN}: ${text.why}`);
+  if (text.kind === 'path') return readKubeconfigFromPaths([text.path], INPUT_ORIGIN, sources);
+  const document = readKubeconfigDocument(text.text, null, INPUT_ORIGIN);
+  return document.ok ? requireClusterInKubeconfig(document.value, INPUT_ORIGIN) : document;
 };
 
-/**
- * Parses a list with one path per line, as is usual in workflow inputs. Returns null if the text is not such a list.
- */
-const parsePathPerLine = (input: string, environment: ProcessEnvironment): readonly string[] | null => {
-  const lines = input
-    .split('\n')
-    .map((line) => line.trim())
-    .filter((line) => line !== '');
-  const isList = lines.length > 1 && lines.every((line) => !/:(?:\s|$)|^[{#]/.test(line));
-  return isList && lines.some((line) => /\w/.test(line) && existsSync(expandHomeAndVariables(line, environment)))
-    ? lines
-    : null;
+const readKubeconfigVariable = (value: string, sources: KubeconfigSources): KubeconfigResult => {
+  const paths = value.split(delimiter).filter((path) => path.trim() !== '');
+  if (classifyKubeconfigInput(value).kind === 'path') return readKubeconfigFromPaths(paths, VARIABLE_ORIGIN, sources);
+  return problem({
+    rule: 'kubeconfig-unreadable',
+    message: `${VARIABLE_ORIGIN} is not a path, or paths with \`${delimiter}\` between them`,
+    advice: `Write the kubeconfig to a file, or pass its content as the input: \`kubeconfig: \${{ secrets.KUBECONFIG }}\``,
+  });
 };
 
 const requireClusterInKubeconfig = (document: KubeconfigDocument, sourceDescription: string): KubeconfigResult => {
@@ -130,12 +111,14 @@ const requireClusterInKubeconfig = (document: KubeconfigDocument, sourceDescript
   const why = isEmptyKubeconfig(document)
     ? '. If it is empty, check that it was written first and that its secret is set. Workflows from forks get no secrets'
     : '';
-  return createKubeconfigError('kubeconfig-wrong-content', `No clusters are defined in ${sourceDescription}${why}`);
+  return createKubeconfigFormError('kubeconfig-wrong-content', `No clusters are defined in ${sourceDescription}${why}`);
 };
 
-const readKubeconfigFromPaths = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
-  const singlePath = expandHomeAndVariables(input, sources.env);
-  const paths = existsSync(singlePath) ? [singlePath] : input.split(delimiter).filter((path) => path.trim() !== '');
+const readKubeconfigFromPaths = (
+  paths: readonly string[],
+  origin: string,
+  sources: KubeconfigSources,
+): KubeconfigResult => {
   if (paths.every((path) => path === devNull)) {
     const inClusterKubeconfig = buildInClusterKubeconfig(sources);
     return inClusterKubeconfig === null
@@ -146,28 +129,30 @@ const readKubeconfigFromPaths = (input: string, origin: string, sources: Kubecon
   for (const [index, path] of paths.entries()) {
     const where =
       paths.length === 1 ? `the file named in ${origin}` : `file ${index + 1} of ${paths.length} in ${origin}`;
-    const document = readKubeconfigFile(expandHomeAndVariables(path.trim(), sources.env), where);
+    const document = readKubeconfigFile(expandHome(path.trim(), sources.env), where);
     if (document === null) continue;
     if (!document.ok) return document;
     documents.push(document.value);
   }
   if (documents.length > 0) return requireClusterInKubeconfig(mergeKubeconfigDocuments(documents), origin);
+  const value = paths.join(delimiter);
   const pathCountText = paths.length === 1 ? 'a path' : `${paths.length} paths`;
-  const message = `Kubeconfig file not found. The value of ${origin} (${input.length} characters) was treated as ${pathCountText}`;
-  if (/^(?:\$?\{*\s*secrets\.\w+\s*\}*|[A-Z][A-Z0-9_]*)$/.test(input))
-    return createKubeconfigError(
-      'kubeconfig-missing',
-      `${message}. If it is a secret name, use \`\${{ secrets.NAME }}\``,
-    );
-  if (origin === '$KUBECONFIG' && /^\/[\w./-]+$/.test(input))
-    return createKubeconfigError(
-      'kubeconfig-missing',
-      `${message}. Check that the login step writes it in this run, and not inside a container`,
-    );
-  return createKubeconfigError(
-    'kubeconfig-missing',
-    `${message}. Check the path, or pass the content. ${STORE_SECRET_ADVICE}`,
-  );
+  const message = `Kubeconfig file not found. The value of ${origin} (${value.length} characters) was treated as ${pathCountText}`;
+  const hint = suggestFixForMissingFile(value, origin);
+  return hint === null
+    ? createKubeconfigFormError('kubeconfig-missing', `${message}. Check the path`)
+    : createKubeconfigError('kubeconfig-missing', `${message}. ${hint}`);
+};
+
+const suggestFixForMissingFile = (value: string, origin: string): string | null => {
+  if (/^(?:\$?\{*\s*secrets\.\w+\s*\}*|[A-Z][A-Z0-9_]*)$/.test(value))
+    return `If it is a secret name, use \`\${{ secrets.NAME }}\``;
+  if (/\$\{?\w/.test(value))
+    return `Variables are not expanded here. Use \`~\` for the home folder, or an expression such as \`\${{ secrets.NAME }}\`, \`\${{ env.NAME }}\` or \`\${{ github.workspace }}\``;
+  if (origin === INPUT_ORIGIN && /[^:]{2}[:;]/.test(value)) return 'To merge several files, list them in $KUBECONFIG';
+  return origin === VARIABLE_ORIGIN && /^\/[\w./-]+$/.test(value)
+    ? 'Check that the login step writes it in this run, and not inside a container'
+    : null;
 };
 
 /**
@@ -180,10 +165,10 @@ const readKubeconfigFile = (path: string, where: string): Result<KubeconfigDocum
     const isMissing = bytes.problem === 'ENOENT' || bytes.problem === 'ENOTDIR';
     return isMissing ? null : createKubeconfigError('kubeconfig-unreadable', `Cannot read ${where} (${bytes.problem})`);
   }
-  const text = classifyKubeconfigInput(decodeTextFile(bytes.value) ?? bytes.value.toString('utf8'));
-  if (text.kind === 'damaged')
-    return createKubeconfigError('kubeconfig-unreadable', `Cannot read ${where}: ${text.why}`);
-  return readKubeconfigDocument(text.kind === 'path' ? text.path : text.text, dirname(resolve(path)), where);
+  const text = decodeText(bytes.value);
+  return text.ok
+    ? readKubeconfigDocument(text.value, dirname(resolve(path)), where)
+    : createKubeconfigFormError('kubeconfig-unreadable', `Cannot read ${where}: it ${text.problem}`);
 };
 
 /** Returns the file's bytes, or else the error code. Node's error message is not used because it quotes the path. */
@@ -204,14 +189,10 @@ const listHomeDirectories = ({ HOME, HOMEDRIVE, HOMEPATH, USERPROFILE }: Process
     (home) => home !== undefined && home !== '',
   ) as string[];
 
-/** Expands a leading `~` or variable in a path, because no shell expands the values in a workflow's `with` or `env`. */
-const expandHomeAndVariables = (path: string, environment: ProcessEnvironment): string => {
-  const rest = /^(?:~|\$HOME|\$\{HOME\})[\\/](.*)$/.exec(path)?.[1];
-  if (rest === undefined)
-    return path.replace(
-      /^\$(?:\{(\w+)\}|(\w+))(?=[\\/])/,
-      (match, bracedName?: string, name?: string) => environment[bracedName ?? name ?? ''] || match,
-    );
+/** Expands a leading `~` in a path, because no shell expands the values in a workflow's `with` or `env`. */
+const expandHome = (path: string, environment: ProcessEnvironment): string => {
+  const rest = /^~[\\/](.*)$/.exec(path)?.[1];
+  if (rest === undefined) return path;
   const paths = listHomeDirectories(environment).map((home) => join(home, rest));
   return paths.find((candidate) => existsSync(candidate)) ?? paths[0] ?? path;
 };

@@ -2,7 +2,7 @@ import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import type { Finding } from '../findings/finding.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { type ChosenContext, findSoleContextName, selectKubeconfigContext } from './context.ts';
-import { listKubeconfigCredentials } from './credentials.ts';
+import { BEARER_PREFIX, listKubeconfigCredentials } from './credentials.ts';
 import {
   asKubeconfigFields,
   asKubeconfigString,
@@ -66,19 +66,36 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
       advice: [MULTIPLE_DOCUMENTS_ADVICE, contextResult.problem.advice ?? []].flat().join('. '),
     });
   if (!contextResult.ok) return contextResult;
-  const placeholderMessage = describePlaceholderCredentials(contextResult.value);
-  if (placeholderMessage !== null) return createKubeconfigError('kubeconfig-credentials', placeholderMessage);
-  if (isBase64EncodedJwt(readUserToken(contextResult.value.user)))
-    return createKubeconfigError(
-      'kubeconfig-credentials',
-      "The kubeconfig's token is still base64-encoded, as in its Secret. Decode it with `base64 --decode`",
-    );
+  const credentialsMessage =
+    describePlaceholderCredentials(contextResult.value) ?? describeUnusableLogin(contextResult.value.user);
+  if (credentialsMessage !== null) return createKubeconfigError('kubeconfig-credentials', credentialsMessage);
   try {
     const user = { ...contextResult.value.user, ...options.impersonate };
     return ok({ ...buildLoadedKubeconfig({ ...contextResult.value, user }, options), sourceDescription });
   } catch {
     return createKubeconfigError('kubeconfig-wrong-content', "The kubeconfig's cluster or user entry is malformed");
   }
+};
+
+/**
+ * kubectl has removed these auth providers, and its errors name the same plugins (client-go v0.36.3,
+ * plugin/pkg/client/auth, gcp/gcp_stub.go and azure/azure_stub.go).
+ */
+const REMOVED_AUTH_PROVIDERS: ReadonlyMap<unknown, string> = new Map([
+  ['gcp', 'Install `gke-gcloud-auth-plugin`, and run `gcloud container clusters get-credentials` again'],
+  ['azure', 'Install `kubelogin`, and run `kubelogin convert-kubeconfig`'],
+]);
+
+const describeUnusableLogin = (user: KubeconfigFields): string | null => {
+  const { name } = asKubeconfigFields(user['auth-provider']);
+  const replacement = REMOVED_AUTH_PROVIDERS.get(name);
+  if (replacement !== undefined)
+    return `The kubeconfig logs in with the auth provider \`${name}\`, which kubectl has removed. ${replacement}`;
+  const token = readUserToken(user);
+  if (BEARER_PREFIX.test(token)) return "The kubeconfig's token starts with `Bearer`. Write only the token itself";
+  return isBase64EncodedJwt(token)
+    ? "The kubeconfig's token is still base64-encoded, as in its Secret. Decode it with `base64 --decode`"
+    : null;
 };
 
 /**

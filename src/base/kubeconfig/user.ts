@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { withoutBearerPrefix } from './credentials.ts';
 import { asKubeconfigEntries, asKubeconfigFields, asKubeconfigString, type KubeconfigFields } from './document.ts';
 
 /**
@@ -29,11 +28,8 @@ export interface ExecPluginConfig {
   readonly isNeverInteractive?: true;
 }
 
-/**
- * Users sometimes copy a token from a header together with `Bearer`. A real token never contains a space, so the prefix
- * is safe to strip.
- */
-export const readUserToken = (user: KubeconfigFields): string => withoutBearerPrefix(asKubeconfigString(user['token']));
+/** The token is trimmed, because a YAML block scalar ends with a line break. */
+export const readUserToken = (user: KubeconfigFields): string => asKubeconfigString(user['token']).trim();
 
 /**
  * A token file takes precedence over a static token, and both take precedence over an exec plugin (client-go v0.36.3,

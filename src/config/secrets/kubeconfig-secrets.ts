@@ -1,6 +1,8 @@
 import { parseAllDocuments } from 'yaml';
 import { listKubeconfigCredentials } from '../../base/kubeconfig/credentials.ts';
 import { classifyKubeconfigInput } from '../../base/kubeconfig/text.ts';
+import { findCredentialsInText } from '../text/credentials.ts';
+import { findCredentialsInFile } from './patterns.ts';
 
 /** In a kubeconfig that cannot be parsed, any fragment of this length or more may be part of a credential. */
 const MIN_FRAGMENT_LENGTH = 12;
@@ -23,10 +25,11 @@ export const listKubeconfigSecrets = (input: string): readonly string[] => {
   const kubeconfig = classifyKubeconfigInput(input);
   if (kubeconfig.kind === 'path') return isTokenLikePath(kubeconfig.path) ? [kubeconfig.path] : [];
   const documents = kubeconfig.kind === 'damaged' ? null : parseYamlObjects(kubeconfig.text);
-  if (kubeconfig.kind === 'damaged' || documents === null) return splitKubeconfigIntoPiecesToMask(input);
-  const rawSecrets = containsTextIgnoringQuotesAndSpaces(kubeconfig.text, input)
-    ? [input].filter((text) => !text.includes('\n'))
-    : splitKubeconfigIntoPiecesToMask(input);
+  if (kubeconfig.kind === 'damaged' || documents === null) return listSecretsInRejectedKubeconfig(input);
+  const isEncoded = !input.includes(':');
+  const rawSecrets = isEncoded
+    ? splitKubeconfigIntoPiecesToMask(input)
+    : [input].filter((text) => !text.includes('\n'));
   const credentials = documents.flatMap((document) => listKubeconfigCredentials(document));
   return [
     ...rawSecrets,
@@ -36,17 +39,23 @@ export const listKubeconfigSecrets = (input: string): readonly string[] => {
   ];
 };
 
-/** Returns true if the text is an unencoded kubeconfig, which consists mostly of non-secret names and URLs. */
-export const isPlainKubeconfig = (input: string): boolean => {
-  const kubeconfig = classifyKubeconfigInput(input);
-  return kubeconfig.kind === 'content' && containsTextIgnoringQuotesAndSpaces(kubeconfig.text, input);
+/**
+ * A rejected kubeconfig has no known structure, so its pieces and its labelled values are masked. So is any text that
+ * it holds in base64, because the user may print that text to find the mistake.
+ */
+const listSecretsInRejectedKubeconfig = (input: string): readonly string[] => {
+  const text = input.replaceAll(/\\+[nr]/g, '\n').replaceAll('\\', '');
+  const secrets = [
+    ...splitKubeconfigIntoPiecesToMask(input),
+    ...findCredentialsInFile(text),
+    ...findCredentialsInText(text),
+  ];
+  // Node's decoder skips quotes and whitespace, but would decode a heading. UTF-16 has a zero byte in each character.
+  const bytes = Buffer.from(text.replace(/^\W*[a-z]{1,11}\r?\n/, ''), 'base64');
+  const decoded = bytes.toString('latin1').replaceAll('\0', '');
+  const isText = decoded !== '' && !/[^\P{Cc}\s]/u.test(decoded.slice(0, 100));
+  return isText ? [...secrets, ...listKubeconfigSecrets(decoded)] : secrets;
 };
-
-/** Returns true if the raw input contains the text, ignoring quotes, backslashes and whitespace. */
-const containsTextIgnoringQuotesAndSpaces = (text: string, input: string): boolean =>
-  stripQuotesAndWhitespace(input).includes(stripQuotesAndWhitespace(text));
-
-const stripQuotesAndWhitespace = (text: string): string => text.replaceAll(/\\+[nrt]|[\\"'`\s]/g, '');
 
 const isTokenLikePath = (path: string): boolean => {
   const isPathList =
@@ -57,10 +66,10 @@ const isTokenLikePath = (path: string): boolean => {
 /**
  * Splits a kubeconfig into the pieces to mask: each line, and each long run of characters without a separator. The runs
  * are needed because a damaged kubeconfig may be printed with different line breaks, and the GitHub runner masks line
- * by line.
+ * by line. A line that is one short word, such as the heading `kubeconfig`, would garble the error, and is left out.
  */
 const splitKubeconfigIntoPiecesToMask = (text: string): readonly string[] => [
-  ...text.split('\n'),
+  ...text.split('\n').filter((line) => !/^[a-z]{1,11}\r?$/.test(line)),
   ...listLongUnbrokenSubstrings(text),
 ];
 

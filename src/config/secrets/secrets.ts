@@ -11,7 +11,7 @@ import {
   PEM_CERTIFICATE,
 } from '../text/credentials.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
-import { isPlainKubeconfig, listKubeconfigSecrets } from './kubeconfig-secrets.ts';
+import { listKubeconfigSecrets } from './kubeconfig-secrets.ts';
 
 const MIN_SECRET_LENGTH = 3;
 
@@ -134,7 +134,7 @@ export const listInputSecrets = (inputs: Inputs): readonly string[] => {
  * inside them are masked separately.
  */
 export const selectSecretsForSubstringMasking = (secrets: readonly string[]): readonly string[] =>
-  secrets.filter((secret) => !/^(?:\{|https?:\/\/)/.test(secret) && !isPlainKubeconfig(secret));
+  secrets.filter((secret) => !/^(?:\{|https?:\/\/)/.test(secret));
 
 const createDefaultSecretExtractor =
   (name: string) =>

@@ -1,10 +1,9 @@
-scenario: a kubeconfig encoded in base64 twice is decoded, and is rejected for its missing `server`
+scenario: a kubeconfig encoded in base64 twice is rejected, and is not printed
 source: https://github.com/robinlieb/terraform-oci-free-tier-kubernetes/pull/21
-base: [deployment, service, httproute, auto-metrics]
+base: [deployment, service, httproute]
 with:
   kubeconfig: WVhCcFZtVnljMmx2YmpvZ2RqRUthMmx1WkRvZ1EyOXVabWxuQ21Oc2RYTjBaWEp6T2dvZ0lDMGdibUZ0WlRvZ2NISnZaQW9nSUNBZ1kyeDFjM1JsY2pvZ2V5QnpaWEoyWlhJNklDSWlMQ0JwYm5ObFkzVnlaUzF6YTJsd0xYUnNjeTEyWlhKcFpuazZJSFJ5ZFdVZ2ZRcDFjMlZ5Y3pvS0lDQXRJRzVoYldVNklHTnBDaUFnSUNCMWMyVnlPaUI3SUhSdmEyVnVPaUFpZERCd2N6TmpjbVYwSWlCOUNtTnZiblJsZUhSek9nb2dJQzBnYm1GdFpUb2djSEp2WkFvZ0lDQWdZMjl1ZEdWNGREb2dleUJqYkhWemRHVnlPaUJ3Y205a0xDQjFjMlZ5T2lCamFTd2dibUZ0WlhOd1lXTmxPaUJ6YUc5d0lIMEtZM1Z5Y21WdWRDMWpiMjUwWlhoME9pQndjbTlrQ2c9PQ==
-users: httproute/web
 ends: rejected cluster-unreachable
-rules: [kubeconfig-server]
-shows: ['"prod"']
-hides: [t0ps3cret]
+rules: [kubeconfig-unreadable]
+shows: [gh secret set KUBECONFIG]
+hides: [t0ps3cret, WVhCcFZtVnljMmx2]

@@ -1,4 +1,4 @@
-scenario: a KUBECONFIG variable that holds the content instead of a path is accepted and is not printed
+scenario: a KUBECONFIG variable that holds the content instead of a path is rejected, and is not printed
 source: https://github.com/helmfile/helmfile-action/issues/281
 base: [deployment, service, httproute]
 env:
@@ -17,6 +17,7 @@ env:
           token: "{{token}}"
     contexts: [{ name: prod, context: { cluster: prod, user: deployer, namespace: shop } }]
     current-context: prod
-users: httproute/web
-ends: promoted completed
+ends: rejected cluster-unreachable
+rules: [kubeconfig-unreadable]
+shows: ["kubeconfig: ${{"]
 hides: [current-context]

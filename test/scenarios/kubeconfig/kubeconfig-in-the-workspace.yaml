@@ -1,4 +1,4 @@
-scenario: "`$GITHUB_WORKSPACE` in the `kubeconfig` path is expanded"
+scenario: an unexpanded `$GITHUB_WORKSPACE` in the `kubeconfig` path is rejected, and the error suggests an expression
 source: https://github.com/steebchen/kubectl/issues/3
 base: [deployment, service, httproute]
 with:
@@ -12,4 +12,6 @@ files:
     users: [{ name: ci, user: { token: "{{token}}" } }]
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
-ends: planned planned
+ends: rejected cluster-unreachable
+rules: [kubeconfig-missing]
+shows: ["${{ github.workspace }}"]

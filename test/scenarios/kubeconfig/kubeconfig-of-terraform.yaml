@@ -1,4 +1,4 @@
-scenario: a kubeconfig wrapped in the `<<EOT` markers of `terraform output` is accepted
+scenario: a kubeconfig wrapped in the `<<EOT` markers of `terraform output` is rejected, and the error names `-raw`
 source: https://github.com/ovh/terraform-provider-ovh/issues/487
 base: [deployment, service, httproute]
 with:
@@ -12,5 +12,6 @@ with:
     contexts: [{ name: shop, context: { cluster: shop, user: shop, namespace: shop } }]
 
     EOT
-users: httproute/web
-ends: promoted completed
+ends: rejected cluster-unreachable
+rules: [kubeconfig-unreadable]
+shows: [-raw]

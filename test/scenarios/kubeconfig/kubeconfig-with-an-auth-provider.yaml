@@ -15,5 +15,5 @@ with:
           name: gcp
           config: { cmd-args: config config-helper --format=json, cmd-path: /Users/me/google-cloud-sdk/bin/gcloud, expiry-key: "{.credential.token_expiry}", token-key: "{.credential.access_token}" }
 ends: rejected cluster-unreachable
-rules: [api-unreachable]
+rules: [kubeconfig-credentials]
 shows: [gke-gcloud-auth-plugin]

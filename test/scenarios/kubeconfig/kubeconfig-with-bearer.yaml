@@ -1,4 +1,4 @@
-scenario: a kubeconfig token with a `Bearer` prefix is accepted
+scenario: a kubeconfig token with a `Bearer` prefix is rejected
 source: https://github.com/store2be/pape-rs/pull/60
 base: [deployment, service, httproute]
 with:
@@ -16,4 +16,6 @@ with:
         token: "Bearer {{token}}"
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
-ends: planned planned
+ends: rejected cluster-unreachable
+rules: [kubeconfig-credentials]
+shows: [Bearer]

@@ -1,4 +1,4 @@
-scenario: two kubeconfig paths on separate lines are merged
+scenario: two kubeconfig paths on separate lines are rejected
 source: https://github.com/kubernetes/kubernetes/issues/17658
 base: [deployment, service, httproute]
 with:
@@ -17,4 +17,6 @@ files:
     apiVersion: v1
     kind: Config
     users: [{ name: ci, user: { token: "{{token}}" } }]
-ends: planned planned
+ends: rejected cluster-unreachable
+rules: [kubeconfig-wrong-content]
+shows: [gh secret set KUBECONFIG]

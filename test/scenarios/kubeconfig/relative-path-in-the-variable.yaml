@@ -1,4 +1,4 @@
-scenario: an unexpanded `$GITHUB_WORKSPACE` in the KUBECONFIG variable is expanded
+scenario: an unexpanded `$GITHUB_WORKSPACE` in the KUBECONFIG variable is rejected, and the error suggests an expression
 source: https://github.com/stefanprodan/kube-tools/issues/12
 base: [deployment, service-numeric-target, httproute]
 with:
@@ -12,4 +12,6 @@ files:
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
 env: { KUBECONFIG: $GITHUB_WORKSPACE/.kube/config }
-ends: promoted completed
+ends: rejected cluster-unreachable
+rules: [kubeconfig-missing]
+shows: ["${{ github.workspace }}"]

@@ -1,4 +1,4 @@
-scenario: two colon-separated kubeconfig paths are rejected when neither file exists
+scenario: two colon-separated paths in `kubeconfig` are rejected, and the error names the variable that merges files
 source: https://github.com/Azure/k8s-set-context/issues/60
 base: [deployment, service, httproute]
 with:
@@ -6,4 +6,4 @@ with:
   context: prod
 ends: rejected cluster-unreachable
 rules: [kubeconfig-missing]
-shows: [2 paths]
+shows: [$KUBECONFIG]

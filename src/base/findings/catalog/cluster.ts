@@ -60,7 +60,7 @@ export const CLUSTER_CATALOG = {
   ),
   'kubeconfig-credentials': defineErrorRule(
     'cluster-unreachable',
-    'The credentials are redacted, an unexpanded variable, or still in base64. Write the real value into the kubeconfig.',
+    'The credentials are redacted, an unexpanded variable, still in base64, or from the removed auth provider `gcp` or `azure`. Write the real value into the kubeconfig, or use a credential plugin.',
   ),
   'kubeconfig-no-user': defineWarningRule(
     'cluster-unreachable',

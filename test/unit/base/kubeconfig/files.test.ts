@@ -258,43 +258,80 @@ describe('kubeconfig sources', () => {
     expect(getLoadError({ env: { HOME } })).toMatch(/^kubeconfig-unreadable: Cannot read ~\/\.kube\/config.*EISDIR/);
   });
 
-  test.each(['~/.kube/config', '$HOME/.kube/config', `\${HOME}/.kube/config`])(
-    'expands the home folder in the kubeconfig path %s',
-    (path) => {
-      const env = { HOME: createFolderWithFiles(homeFiles) };
+  test('expands `~` in a kubeconfig path', () => {
+    const env = { HOME: createFolderWithFiles(homeFiles) };
+    const KUBECONFIG = `gone${delimiter}~/.kube/config`;
 
-      expect(loadValidKubeconfig({ env, kubeconfig: path }).server).toBe('https://home.example');
-      expect(loadValidKubeconfig({ env, kubeconfig: `"${path}"` }).server).toBe('https://home.example');
-      expect(loadValidKubeconfig({ env: { ...env, KUBECONFIG: `gone${delimiter}${path}` } }).server).toBe(
-        'https://home.example',
-      );
+    expect(loadValidKubeconfig({ env, kubeconfig: '~/.kube/config' }).server).toBe('https://home.example');
+    expect(loadValidKubeconfig({ env: { ...env, KUBECONFIG } }).server).toBe('https://home.example');
+  });
+
+  test.each(['$HOME/.kube/config', `\${HOME}/.kube/config`, '$KUBE_CONFIG_DATA', `\${KUBE_CONFIG_DATA}`])(
+    'does not expand the variable in `kubeconfig: %s`, and suggests an expression',
+    (kubeconfig) => {
+      const env = { HOME: createFolderWithFiles(homeFiles), KUBE_CONFIG_DATA: buildFullKubeconfig('a') };
+
+      expect(getLoadError({ kubeconfig, env })).toMatch(/^kubeconfig-missing: .*\$\{\{ env\.NAME \}\}/);
     },
   );
 
-  test('reads a kubeconfig from $KUBECONFIG itself, or from a base64 or UTF-16 file', () => {
-    const text = buildFullKubeconfig('a');
-    const folder = createFolderWithFiles({
-      coded: Buffer.from(text).toString('base64'),
-      wide: Buffer.from(`\uFEFF${text}`, 'utf16le'),
-    });
+  test('rejects a list of paths in the input, and names $KUBECONFIG', () => {
+    const path = join(createFolderWithFiles({ a: buildFullKubeconfig('a') }), 'a');
 
-    for (const KUBECONFIG of [
-      text,
-      Buffer.from(text).toString('base64'),
-      join(folder, 'coded'),
-      join(folder, 'wide'),
-    ]) {
-      expect(loadValidKubeconfig({ env: { KUBECONFIG } }).server).toBe('https://a.example');
-    }
+    expect(getLoadError({ kubeconfig: path + delimiter + path })).toMatch(/^kubeconfig-missing: .*\$KUBECONFIG/);
+  });
+
+  test.each(['utf8', 'base64'] as const)('rejects content in $KUBECONFIG as %s, and names the input', (encoding) => {
+    const result = tryLoadKubeconfig({ env: { KUBECONFIG: Buffer.from(buildFullKubeconfig('a')).toString(encoding) } });
+
+    expect(result).toMatchObject({
+      problem: { rule: 'kubeconfig-unreadable', advice: expect.stringContaining('kubeconfig: $') },
+    });
+    expect(JSON.stringify(result)).not.toContain('a-token');
   });
 });
 
-test('expands `kubeconfig: $NAME`, and suggests the secrets syntax if the variable is unset', () => {
-  const env = { KUBE_CONFIG_DATA: buildFullKubeconfig('a') };
+describe('the content of a kubeconfig file', () => {
+  const text = buildFullKubeconfig('a');
+  const loadFile = (config: string | Buffer): string =>
+    getLoadError({ kubeconfig: join(createFolderWithFiles({ config }), 'config') });
 
-  for (const kubeconfig of ['$KUBE_CONFIG_DATA', `\${KUBE_CONFIG_DATA}`])
-    expect(loadValidKubeconfig({ kubeconfig, env }).server).toBe('https://a.example');
-  expect(getLoadError({ kubeconfig: '$KUBE_CONFIG' })).toContain(`Use \`\${{ secrets.NAME }}\``);
+  test.each<[string, string | Buffer]>([
+    ['UTF-8 with a byte-order mark and CRLF', `\uFEFF${text.replaceAll('\n', '\r\n')}`],
+    ['UTF-16 with a byte-order mark', Buffer.from(`\uFEFF${text}`, 'utf16le')],
+  ])('is read from %s', (_name, content) => {
+    expect(loadFile(content)).toBe('connected to https://a.example');
+  });
+
+  test.each<[string, string | Buffer, RegExp]>([
+    ['base64', Buffer.from(text).toString('base64'), /still in base64/],
+    ['Latin-1', Buffer.from(text.replace('a-token', 'a-token-für'), 'latin1'), /not UTF-8 \(line 9 /],
+    ['the output of Terraform', `<<EOT\n${text}\nEOT\n`, /-raw/],
+    ['a Markdown fence', `\`\`\`yaml\n${text}\`\`\`\n`, /line 1.*fence/],
+  ])('is rejected without its token if it is %s', (_name, content, cause) => {
+    expect(loadFile(content)).toMatch(/^kubeconfig-unreadable: /);
+    expect(loadFile(content)).toMatch(cause);
+    expect(loadFile(content)).not.toContain('a-token');
+  });
+});
+
+test.each([
+  ['gcp', 'gke-gcloud-auth-plugin'],
+  ['azure', 'kubelogin'],
+])('rejects the auth provider %s, and names %s', (name, plugin) => {
+  const user = `{ auth-provider: { name: ${name}, config: { access-token: s3cr3t, cmd-args: s3cr3t } } }`;
+  const message = getLoadError({ kubeconfig: buildFullKubeconfig('a').replace('{ token: a-token }', user) });
+
+  expect(message).toMatch(new RegExp(`^kubeconfig-credentials: .*${plugin}`));
+  expect(message).not.toContain('s3cr3t');
+});
+
+test('rejects a token with the prefix `Bearer`, but not one that starts with `bearer-`', () => {
+  const loadToken = (token: string): string =>
+    getLoadError({ kubeconfig: buildFullKubeconfig('a').replace('a-token', token) });
+
+  expect(loadToken('Bearer s3cr3t')).toMatch(/^kubeconfig-credentials: (?!.*s3cr3t).*Bearer/);
+  expect(loadToken('bearer-s3cr3t')).toBe('connected to https://a.example');
 });
 
 test("uses a kubeconfig's only context if none is current", () => {
@@ -333,14 +370,6 @@ test('reports a token that is still base64-encoded, without quoting it', () => {
 
   expect(message).toMatch(/^kubeconfig-credentials: .*base64 --decode/);
   expect(message).not.toContain(token);
-});
-
-test('loads a kubeconfig that has a Latin-1 character in a comment', () => {
-  const folder = createFolderWithFiles({
-    config: Buffer.from(`# für die Läden\n${buildFullKubeconfig('a')}`, 'latin1'),
-  });
-
-  expect(loadValidKubeconfig({ kubeconfig: join(folder, 'config') }).server).toBe('https://a.example');
 });
 
 test("suggests `--raw` if a kubeconfig's required credentials are REDACTED or DATA+OMITTED", () => {

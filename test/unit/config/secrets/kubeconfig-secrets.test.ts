@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { createSecretFragmentRedactor } from '../../../../src/base/util/redact.ts';
 import { listKubeconfigSecrets } from '../../../../src/config/secrets/kubeconfig-secrets.ts';
 import { listInputSecrets, selectSecretsForSubstringMasking } from '../../../../src/config/secrets/secrets.ts';
+import { KUBECONFIG_PASSWORD, KUBECONFIG_TOKEN, REJECTED_FORMS, toBase64 } from '../../base/kubeconfig/forms.ts';
 
-const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
 const listMaskedValues = (kubeconfig: string): readonly string[] => listInputSecrets({ kubeconfig });
 
 const buildKubeconfigWithUser = (user: string): string => `apiVersion: v1
@@ -20,6 +20,7 @@ describe('kubeconfig masking', () => {
   test.each<[string, string, readonly string[]]>([
     ['a token in the place of its file', '{ tokenFile: eyJhbGciOi.eyJzdWIi.c2ln }', ['eyJhbGciOi.eyJzdWIi.c2ln']],
     ['what user and password become', '{ username: u, password: p4ss }', ['p4ss', toBase64('u:p4ss')]],
+    ['a token after `Bearer`', '{ token: Bearer t0k3n }', ['t0k3n']],
     ['a password that is a number', '{ username: u, password: 12345678 }', ['12345678']],
     [
       'arguments of a plugin',
@@ -66,13 +67,7 @@ describe('kubeconfig masking', () => {
   test.each<[string, string]>([
     ['as it is', text],
     ['in base64', toBase64(text)],
-    ['in quotes', `'${text}'`],
-    ['as a JSON string', JSON.stringify(text)],
-    ['with its line breaks written out', text.replaceAll('\n', '\\n')],
     ['in JSON', json],
-    ['in JSON in quotes', `'${json}'`],
-    ['in JSON as a JSON string', JSON.stringify(json)],
-    ['in JSON with its quotes written out', json.replaceAll('"', '\\"')],
   ])("masks the token but not the cluster's name or URL in a kubeconfig given %s", (_encoding, kubeconfig) => {
     const secrets = listMaskedValues(kubeconfig);
     const logLine = 'canary-rollout: cluster https://cluster.example.com, context production-eu-west-1';
@@ -80,6 +75,14 @@ describe('kubeconfig masking', () => {
     expect(secrets).toContain('Xk29fLq7Zw01mNb4');
     expect(secrets.filter((secret) => logLine.includes(secret))).toEqual([]);
     expect(createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets))(logLine)).toBe(logLine);
+  });
+
+  test.each(REJECTED_FORMS)('masks the credentials of a kubeconfig that is rejected %s', (_name, input) => {
+    const secrets = listMaskedValues(input);
+
+    expect(secrets).toEqual(expect.arrayContaining([KUBECONFIG_TOKEN, KUBECONFIG_PASSWORD]));
+    expect(secrets).toContain(input.trim().split('\n').at(-1)?.trim());
+    expect(secrets).not.toContain('kubeconfig');
   });
 
   test("masks the password in an exec plugin's HTTPS_PROXY, but not a proxy URL without one", () => {

@@ -48,7 +48,11 @@ describe('listInputSecrets', () => {
   });
 
   test('masks every line of a kubeconfig that cannot be parsed', () => {
-    expect(listInputSecrets({ kubeconfig: 'users: [\n  token: abcdef\n' })).toEqual(['users: [', 'token: abcdef']);
+    expect(listInputSecrets({ kubeconfig: 'users: [\n  token: abcdef\n' })).toEqual([
+      'users: [',
+      'token: abcdef',
+      'abcdef',
+    ]);
   });
 
   test('masks a base64 kubeconfig and the credentials inside it', () => {
