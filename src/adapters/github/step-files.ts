@@ -16,19 +16,20 @@ export interface PostStepFile<Value> {
   readonly load: () => Value | null;
 }
 
-/** A chart can render a secret into the pod template of a rollout's target. Later steps of the job can read the file. */
-const withChartEnvHashed = (value: unknown): unknown => {
-  if (Array.isArray(value)) return value.map(withChartEnvHashed);
+/** The pod template of a rollout's target can hold a secret. Later steps of the job can read the file. */
+const withTemplatesHashed = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(withTemplatesHashed);
   if (!isRecord(value) || Object.getPrototypeOf(value) !== Object.prototype) return value;
-  const { wholeRelease, template } = value;
-  if (wholeRelease !== undefined && isRecord(template)) return { ...value, template: withEnvValuesHashed(template) };
-  return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, withChartEnvHashed(field)]));
+  const { rolloutId, template } = value;
+  if (typeof rolloutId === 'string' && isRecord(template))
+    return { ...value, template: withEnvValuesHashed(template, rolloutId) };
+  return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, withTemplatesHashed(field)]));
 };
 
 export const definePostStepFile = <Value>(stateKey: string): PostStepFile<Value> => ({
   save: (value, folder) => {
     const path = join(folder ?? tmpdir(), `canary-rollout-${stateKey}-${randomUUID()}`);
-    if (value !== null) writeFileSync(path, serialize(withChartEnvHashed(value)), { mode: 0o600 });
+    if (value !== null) writeFileSync(path, serialize(withTemplatesHashed(value)), { mode: 0o600 });
     saveState(stateKey, value === null ? '' : path);
   },
   load: () => {

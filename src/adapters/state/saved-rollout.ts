@@ -44,9 +44,8 @@ export const serialiseRollout = (
   holder: { readonly id: string; readonly runUrl: string | null },
 ): string => {
   const { plan, analysis, checks, control, record } = rollout;
-  const { wholeRelease, template } = plan.target;
-  const savedTemplate =
-    wholeRelease === undefined || template === null ? template : withEnvValuesHashed(asRecord(template));
+  const { rolloutId, template } = plan.target;
+  const savedTemplate = template === null ? null : withEnvValuesHashed(asRecord(template), rolloutId);
   const bounded = updateRollout(rollout, {
     plan: { ...plan, target: { ...plan.target, template: savedTemplate as Json } },
     analysis: {

@@ -3,7 +3,7 @@ import type { ContainerImage } from '../model/plan.ts';
 import type { Target } from '../model/target.ts';
 import { asRecord, asRecordArray, asString, omitKeys, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { type Deployment, listPodSpecContainers } from './deployment.ts';
-import { withEnvValuesHashed } from './env-digests.ts';
+import { withEnvValuesRestored } from './env-digests.ts';
 import { normalizeImageName } from './image-name.ts';
 import { containersRunImages } from './pair.ts';
 import { withoutRestartMarkers } from './restarts.ts';
@@ -86,8 +86,8 @@ export const withReleasedTemplate = (stable: Deployment, { template }: Pick<Targ
 export const hasReleasedVersion = (deployment: Deployment, target: Pick<Target, 'template' | 'images'>): boolean =>
   target.template === null
     ? containersRunImages(deployment.containers, target.images)
-    : hashWithoutRestarts(withEnvValuesHashed(deployment.template)) ===
-      hashWithoutRestarts(withEnvValuesHashed(asRecord(target.template)));
+    : hashWithoutRestarts(deployment.template) ===
+      hashWithoutRestarts(withEnvValuesRestored(asRecord(target.template), [deployment.template]));
 
 export const withContainerImages = (spec: UnknownRecord, images: readonly ContainerImage[]): UnknownRecord => {
   const withNewImage = (container: UnknownRecord): UnknownRecord => {

@@ -1,6 +1,7 @@
 import type { Finding } from '../../base/findings/finding.ts';
+import { withEnvValuesRestored } from '../../base/kube/env-digests.ts';
 import { isSameImage } from '../../base/kube/image-name.ts';
-import { hashManifestTemplate, listRequestedImages } from '../../base/kube/manifest.ts';
+import { getManifestPodTemplate, hashManifestTemplate, listRequestedImages } from '../../base/kube/manifest.ts';
 import type { RolloutCommand } from '../../base/model/command.ts';
 import { getStateOwner, listMembers, listNamedDeployments } from '../../base/model/group.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../../base/model/journal.ts';
@@ -13,7 +14,8 @@ import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../../
 import type { ImageChange, Spec } from '../../base/model/spec.ts';
 import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
-import type { Ms } from '../../base/util/units.ts';
+import { asRecord } from '../../base/util/shape.ts';
+import type { Json, Ms } from '../../base/util/units.ts';
 import {
   createContextForRollout,
   isRollbackRelease,
@@ -161,13 +163,21 @@ const tryRecoverOpenRollout = async (
   const reconcileResult = await runRolloutToEnd(
     { ...input, onRolloutEnded },
     takeover.context,
-    takeover.rollout,
+    withManifestValues(takeover.rollout, input.spec),
     takeover.commandEvents,
   );
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
     return { kind: 'ended', result: toOwnResult(input, reconcileResult, subject) };
   logImpactOfRecoveredRollout(input, reconcileResult);
   return { kind: 'free', warning: buildOlderRunWarning(input, takeover.rollout.plan.run) };
+};
+
+/** The saved state has only digests of the new `env` values, and the earlier run may have died before it made a canary. */
+const withManifestValues = (rollout: Rollout, { manifest }: Spec): Rollout => {
+  const { plan } = rollout;
+  if (manifest === null || plan.target.template === null) return rollout;
+  const template = withEnvValuesRestored(asRecord(plan.target.template), [getManifestPodTemplate(manifest)]) as Json;
+  return { ...rollout, plan: { ...plan, target: { ...plan.target, template } } };
 };
 
 /** With `until: verdict`, a green step starts a deploy, so it must not be green for another release's outcome. */

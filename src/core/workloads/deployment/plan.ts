@@ -313,11 +313,11 @@ export const planDeploymentStage = (
 ): PlannedRequests => {
   if (!hasHashedEnvValues(target.template)) return planRequestsForStage(cache, target, stage, guard);
   // The saved state holds only digests of `env` values, so a resumed rollout takes the values from the running
-  // Deployments. During a control, only the canary's earlier ReplicaSet has them.
-  const runningTemplates = [
-    ...(['canary', 'stable'] as const).map((version) => findVersionDeployment(cache, target, version)?.template ?? {}),
-    ...listVersionReplicaSets(cache, target, 'canary').map(readReplicaSetTemplate),
-  ];
+  // Deployments. During a control, only the canary's earlier ReplicaSet has them, and in a rollback one of stable's.
+  const runningTemplates = (['canary', 'stable'] as const).flatMap((version) => [
+    findVersionDeployment(cache, target, version)?.template ?? {},
+    ...listVersionReplicaSets(cache, target, version).map(readReplicaSetTemplate),
+  ]);
   const template = toJson(withEnvValuesRestored(asRecord(target.template), runningTemplates));
   const requests = planRequestsForStage(cache, { ...target, template }, stage, guard);
   if (requests.ok && hasHashedEnvValues(requests.value))

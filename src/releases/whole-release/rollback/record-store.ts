@@ -2,10 +2,12 @@
 // lists the pieces and owns them, so that deleting a record needs no permission to delete Secrets.
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { listLiteralValues } from '../../../base/kube/env-digests.ts';
 import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
 import { CONFIG_MAP, type KubeObject, SECRET } from '../../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
+import { getWorkloadPodTemplate } from '../../../base/kube/workloads.ts';
 import { type ReplacedObject, replacedObjectsSchema } from '../../../base/model/rollback-record.ts';
 import type { RollbackRecordRef } from '../../../base/model/whole-release.ts';
 import type { CallResult } from '../../../base/ports/cluster.ts';
@@ -82,7 +84,10 @@ export const openRollbackRecord = async (
 
 export const hasRecordedStep = (index: KubeObject, step: RecordedStep): boolean => step in asRecord(index['data']);
 
-/** Adds one step's entries to a record, in objects of this kind. The entries of Secrets go only into Secrets. */
+const mayHoldSecrets = (object: KubeObject | null): boolean =>
+  object !== null && (object.kind === SECRET.kind || listLiteralValues(getWorkloadPodTemplate(object)).length > 0);
+
+/** Adds one step's entries to a record, in objects of this kind. An entry that may hold a secret goes only into Secrets. */
 export const appendToRollbackRecord = async (
   wholeRelease: WholeRelease,
   index: KubeObject,
@@ -92,7 +97,7 @@ export const appendToRollbackRecord = async (
 ): Promise<CallResult<KubeObject>> => {
   const isSecret = kind === SECRET;
   const bytes = gzipSync(
-    JSON.stringify(entries.filter(({ ref, before }) => isSecret || !before || ref.kind !== 'Secret')),
+    JSON.stringify(entries.filter(({ before, after }) => isSecret || ![before, after].some(mayHoldSecrets))),
   );
   const digests: string[] = [];
   for (let offset = 0; offset < bytes.length; offset += MAX_PIECE_BYTES) {

@@ -97,12 +97,12 @@ const saveEntries = async (
   const result = await appendToRollbackRecord(wholeRelease, index.value, step, entries, kind);
   if (result.kind === 'ok') return TASK_DONE;
   if (kind === CONFIG_MAP || !isRefusal(result)) return reportFailure(result);
-  // The Roles that commit bbafa646 printed cannot create Secrets.
+  // A team may withhold all permissions on Secrets from a release with `apply`.
   const fallback = await appendToRollbackRecord(wholeRelease, index.value, step, entries, CONFIG_MAP);
   if (fallback.kind !== 'ok') return reportFailure(fallback);
   // An earlier step has given the warning already.
   if (JSON.stringify(index.value['data'] ?? {}).includes(CONFIG_MAP.kind)) return TASK_DONE;
-  const note = `Could not create a Secret, so the rollback record is in ConfigMaps, where the earlier config stays readable. Allow \`get\` and \`create\` on Secrets`;
+  const note = `Could not create a Secret, so the rollback record is in ConfigMaps, and lacks Secrets and workloads with \`env\` values or arguments. Allow \`get\` and \`create\` on Secrets`;
   return { kind: 'done', note };
 };
 

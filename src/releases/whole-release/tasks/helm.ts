@@ -1,6 +1,6 @@
 // Runs the `helm upgrade` or `helm rollback` that actually deploys a release, and handles its result.
 
-import { withEnvValuesHashed } from '../../../base/kube/env-digests.ts';
+import { withEnvValuesRestored } from '../../../base/kube/env-digests.ts';
 import { isSameImage } from '../../../base/kube/image-name.ts';
 import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects.ts';
 import { hashWithoutRestarts } from '../../../base/kube/pod-template.ts';
@@ -245,8 +245,7 @@ const adoptHelmPodTemplate = async (context: TaskContext): Promise<TaskResult> =
     spec: { template: context.rolloutPlan?.target.template },
   });
   const isSamePodSpec =
-    toCanonicalJson(withEnvValuesHashed(template)['spec']) ===
-    toCanonicalJson(withEnvValuesHashed(analysedTemplate)['spec']);
+    toCanonicalJson(template['spec']) === toCanonicalJson(withEnvValuesRestored(analysedTemplate, [template])['spec']);
   if (isSamePodSpec) return { kind: 'done', template: template as Json };
   const note = "Helm rendered stable's pod spec differently from the canary's, probably from `lookup` or the time";
   return { kind: 'done', template: template as Json, note };

@@ -16,7 +16,7 @@ const NAMESAKE_WRITES = NAMESAKES.map((object) => write(object, { ...object, dat
 const service = (spec: object) => build('Service', { spec });
 const template = (value: string) => ({ spec: { containers: [{ name: 'app', env: [{ name: 'MODE', value }] }] } });
 const pods = (content: object) => build('Deployment', { spec: { template: content } });
-const [OLD, NEW, HASHED] = [pods(template('1')), pods(template('2')), pods(withEnvValuesHashed(template('2')))];
+const [OLD, NEW, HASHED] = [pods(template('1')), pods(template('2')), pods(withEnvValuesHashed(template('2'), 'id'))];
 
 test.each([
   ['undoes two writes, the last one first', [write(V1, V2), write(V2, V3)], V3, V1],
