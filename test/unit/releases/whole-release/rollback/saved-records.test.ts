@@ -53,12 +53,12 @@ test('a record keeps the first attempt of each step, and belongs to every Deploy
 });
 
 test.each([
-  ['create', 'forbidden', 'done', OBJECTS.slice(0, 2), [build('ConfigMap')]],
+  ['create', 'forbidden', 'done', [build('ConfigMap')], [build('ConfigMap')]],
   ['create', 'unreachable', 'unreachable', [], []],
   ['read', 'unreachable', 'unreachable', [], []],
   ['delete', 'forbidden', 'done', OBJECTS, OBJECTS],
 ])(
-  'if `%s` of Secrets is %s, saving is %s and exposes no Secret',
+  'if `%s` of Secrets is %s, saving is %s and exposes no Secret or `env` value',
   async (failedVerb, kind, outcome, saved, trusted) => {
     const { cluster, wholeRelease, save, read } = createStore();
     cluster.interfere((verb, ref) =>
