@@ -203,6 +203,8 @@ export const wholeReleaseSchema = z.object({
   outOfService: z.array(z.object({ deployment: objectNameSchema, why: textSchema })).exactOptional(),
   /** The existing objects, such as a Role, that get the release's additions before the canary starts. */
   extendedObjects: z.array(releasedRefSchema).max(MAX_OBJECT_CHANGES).exactOptional(),
+  /** The existing objects that a Helm upgrade takes into its chart. A rollback must not delete them. */
+  adoptedObjects: z.array(releasedRefSchema).max(MAX_OBJECT_CHANGES).exactOptional(),
   /** The Services of the canaries' Deployments whose ports change. */
   portChanges: z.array(portChangeSchema).exactOptional(),
   /** The writes that give this Deployment the additional pods of the release. */
@@ -337,6 +339,7 @@ export const releaseRecordSchema = z.object({
     untested: true,
     staleReaders: true,
     previousBuilds: true,
+    adoptedObjects: true,
   }).shape,
   /** The digest of a later release that only ran Jobs. */
   jobsDigest: textSchema.exactOptional(),

@@ -175,3 +175,17 @@ describe.concurrent.each(TEAM_TOOLS)('a StatefulSet that is scaled down with %s'
     ),
   );
 });
+
+test('a Helm rollback keeps an object that the release adopted, and deletes one that it created', () => {
+  const [adopted, created] = ['adopted', 'created'].map((name) => buildManifest('v1', 'ConfigMap', name, { data: {} }));
+  const options = { tool: 'helm', installed: buildApp('1'), inputs: { deployment: 'web' } } as const;
+  return inTeam({ ...options, others: [adopted as KubeObject] }, async (team) => {
+    await team.deploy(buildApp('2', adopted as KubeObject, created as KubeObject));
+    const rollback = await team.release({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' });
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expectFinding(rollback, 'rollback-incomplete', 'warning', 'ConfigMap adopted');
+    const names = listObjectNames(team, 'v1', 'ConfigMap');
+    expect([names.includes('adopted'), names.includes('created')]).toEqual([true, false]);
+  });
+});

@@ -3,7 +3,7 @@
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { toRefKey } from '../../../base/kube/identity.ts';
 import { getObjectAnnotation, type KubeObject, SECRET } from '../../../base/kube/objects.ts';
-import { createObjectRef } from '../../../base/kube/refs.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
@@ -177,6 +177,19 @@ export const readDesiredHelmRelease = async (
   });
 };
 
+/** Lists the chart's objects that exist, although no Helm upgrade and no earlier attempt of a release has created them. */
+export const listAdoptedObjects = (
+  { namespace }: PlanningContext,
+  { helm, chart, replacedObjects = [], failedUpgradeObjects = [], isLeftOver }: DesiredRelease,
+  items: readonly PlannedObject[],
+): readonly ObjectRef[] => {
+  if (helm === undefined || chart === undefined || chart.isInstall) return [];
+  const helmObjects = [...replacedObjects, ...failedUpgradeObjects];
+  const isAdopted = ({ live }: PlannedObject): boolean =>
+    live !== null && !isLeftOver?.(live) && !helmObjects.some((object) => isSameKubeObject(namespace, object, live));
+  return items.filter(isAdopted).map(({ ref }) => ref);
+};
+
 /** Lists the objects of the deployed revision that Helm will delete. A rollback keeps data, and what is in use. */
 export const planHelmDeletions = async (
   planning: PlanningContext,
@@ -184,6 +197,7 @@ export const planHelmDeletions = async (
     replacedObjects = [],
     failedUpgradeObjects = [],
     undoneRevisionHooks = [],
+    adoptedByUndoneRelease = [],
     objects,
     migrations,
     helm,
@@ -196,7 +210,8 @@ export const planHelmDeletions = async (
   const refs = [...undoneRevisionHooks, ...replacedObjects]
     .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
-  if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects, report);
+  if (helm?.rollbackTo !== undefined)
+    return planRollbackDeletions(planning, refs, desiredObjects, report, adoptedByUndoneRelease);
   const reads = await mapInBatches(refs, async (ref) => ({ ref, live: await wholeRelease.cluster.read(ref, signal) }));
   const deleted = reads.filter(
     ({ live }) => live.kind !== 'missing' && !(live.kind === 'ok' && hasKeepResourcePolicy(live.value)),

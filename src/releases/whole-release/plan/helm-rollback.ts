@@ -35,7 +35,7 @@ import { aboutSkippedAction, checkDataPreserved, readRecordedEntries, reportLate
 
 export interface HelmRollbackSource
   extends ReleaseSource,
-    Pick<DesiredRelease, 'renderedRelease' | 'configHooks' | 'undoneRevisionHooks'> {
+    Pick<DesiredRelease, 'renderedRelease' | 'configHooks' | 'undoneRevisionHooks' | 'adoptedByUndoneRelease'> {
   readonly rollback: {
     /** The revision whose objects are in the cluster, at least in part. */
     readonly currentRevision: number;
@@ -260,6 +260,7 @@ export const loadHelmRollback = async (
     objects: objects.value,
     migrations: changedHooks.filter((hook) => !mayOwnVolumeClaims(hook)).map(toHookMigration),
     undoneRevisionHooks: listNewHooks(hookRollback),
+    adoptedByUndoneRelease: parseReleaseRecord(stable)?.adoptedObjects ?? [],
     digest: computeReleaseDigest(rolloutId),
     renderedRelease: target.value.release,
     configHooks: hooks.filter((hook) => configHooks.some((other) => isSameKubeObject(namespace, hook, other))),

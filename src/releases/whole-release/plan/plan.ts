@@ -16,6 +16,7 @@ import { isHookProtectedFromDeletion } from '../objects/retention.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source/manifests.ts';
 import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
 import { checkAutoscaledReplicas } from './autoscaled.ts';
+import { listAdoptedObjects } from './chart.ts';
 import { type ClusterComparison, compareReleaseObjectsWithCluster } from './cluster-comparison.ts';
 import { checkWritesKeepData } from './data-loss.ts';
 import { loadDesiredRelease } from './desired-release.ts';
@@ -167,6 +168,7 @@ const buildReleasePlanFromClusterDiff = (
     )
     .map(({ ref }) => ref.name);
   const extendedObjects = listExtensions(items, changes);
+  const adoptedObjects = listAdoptedObjects(planning, desiredRelease, items);
   const { keptConfig = [] } = deletions;
   const staleRollbackRecords = [...new Set(namedDeployments.flatMap(({ live }) => listRollbackRecordNames(live)))];
   const record = readReleaseRecord(stable);
@@ -196,6 +198,7 @@ const buildReleasePlanFromClusterDiff = (
     ...(isKubectlServerSide && { isKubectlServerSide }),
     ...(keptConfig.length > 0 && { keptConfig }),
     ...(extendedObjects.length > 0 && { extendedObjects }),
+    ...(adoptedObjects.length > 0 && { adoptedObjects }),
     ...(autoscaledWorkloads.length > 0 && { autoscaledWorkloads: autoscaledWorkloads.map(({ ref }) => ref) }),
     ...(spec.groupDeployments !== undefined && { group: spec.groupDeployments }),
     ...(staleRollbackRecords.length > 0 && { staleRollbackRecords }),

@@ -36,6 +36,8 @@ export interface DesiredRelease
   readonly failedUpgradeObjects?: readonly KubeObject[];
   /** In a rollback without Helm, the objects that the undone release created. */
   readonly createdByUndoneRelease?: readonly ObjectRef[];
+  /** In a Helm rollback, the objects that existed before the undone release took them into its chart. */
+  readonly adoptedByUndoneRelease?: readonly ObjectRef[];
   /** The rendered chart, or the revision that a rollback restores. */
   readonly renderedRelease?: HelmRelease;
   /** The ConfigMaps and Secrets that are Helm hooks, and that the app may read. */

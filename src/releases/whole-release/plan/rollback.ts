@@ -6,6 +6,7 @@ import {
   type FindingDetails,
   type ReportFinding,
 } from '../../../base/findings/finding.ts';
+import { toRefKey } from '../../../base/kube/identity.ts';
 import { type KubeObject, SECRET } from '../../../base/kube/objects.ts';
 import { mergePermissions } from '../../../base/kube/rbac.ts';
 import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
@@ -73,22 +74,31 @@ export const checkDataPreserved = (refs: readonly Pick<ObjectRef, 'kind' | 'name
   report('rollback-incomplete', { ...aboutSkippedAction(skipped), advice: 'If that is safe, change it by hand' });
 };
 
-/** Plans the removal of the objects that an undone release or a failed Helm upgrade created. `remainingObjects` has the others. */
+/**
+ * Plans the removal of the objects that an undone release or a failed Helm upgrade added. `remainingObjects` has the
+ * others. The objects in `adoptedRefs` existed before, and stay.
+ */
 export const planRollbackDeletions = async (
   { wholeRelease, namespace, signal, spec }: PlanningContext,
-  createdRefs: readonly ObjectRef[],
+  addedRefs: readonly ObjectRef[],
   remainingObjects: readonly KubeObject[],
   report: ReportFinding,
+  adoptedRefs: readonly ObjectRef[] = [],
 ): Promise<ResultOrFindings<Deletions>> => {
   const { cluster } = wholeRelease;
-  const results = await mapInBatches(createdRefs, async (ref) => ({ ref, result: await cluster.read(ref, signal) }));
-  const created: LiveObject[] = [];
+  const results = await mapInBatches(addedRefs, async (ref) => ({ ref, result: await cluster.read(ref, signal) }));
+  const added: LiveObject[] = [];
   for (const { ref, result } of results) {
-    if (result.kind === 'ok') created.push({ ref, live: result.value });
+    if (result.kind === 'ok') added.push({ ref, live: result.value });
     else if (result.kind !== 'missing')
       return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
   }
-  const keptObjects = await findCreatedObjectsToKeep(wholeRelease, namespace, created, { remainingObjects });
+  const isAdopted = ({ ref }: LiveObject): boolean => adoptedRefs.some((other) => toRefKey(other) === toRefKey(ref));
+  const adopted = added.filter(isAdopted);
+  const created = added.filter((object) => !isAdopted(object));
+  const keptObjects = await findCreatedObjectsToKeep(wholeRelease, namespace, created, {
+    remainingObjects: [...remainingObjects, ...adopted.map(({ live }) => live)],
+  });
   if (keptObjects === null) {
     const error = { kind: 'unreachable', message: 'a list request failed' } as const;
     return problem([toApiErrorFinding(error, `the objects in ${namespace}`, cluster.server)]);
@@ -100,8 +110,16 @@ export const planRollbackDeletions = async (
   const snippet = formatDeleteCommands(keptObjects);
   if (keptObjects.length > 0)
     report('rollback-incomplete', { ...aboutSkippedAction(skippedAction, subject), advice, snippet });
+  const keptAdoptedRefs = adopted.map(({ ref }) => ref);
+  if (adopted.length > 0)
+    report('rollback-incomplete', {
+      ...aboutSkippedAction(
+        `restore ${formatObjectNames(keptAdoptedRefs)}, which the last release adopted into the chart`,
+      ),
+      advice: "They stay with that release's values. If it changed them, change them back by hand",
+    });
   // A route goes before its Service, and a workload before its config.
-  return ok({ deleted: deleted.toReversed(), keptObjects });
+  return ok({ deleted: deleted.toReversed(), keptObjects: [...keptObjects, ...keptAdoptedRefs] });
 };
 
 export const checkRollbackRestoresSomething = ({ plan, hasChanges }: WholeReleasePlan, report: ReportFinding): void => {

@@ -202,7 +202,7 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
   return rollBackHelmRelease(context, helm, {
     latestRevision: latest?.number ?? 0,
     targetRevision: rollbackTo,
-    isKept: () => false,
+    isKept: (ref) => helmPlan.keptObjects?.some((kept) => toCacheKey(kept) === toCacheKey(ref)) === true,
     installedRevision: helmPlan.installedRevision ?? helmPlan.revision,
     rollbackEntries: undone.value.rollbackEntries,
   });

@@ -110,6 +110,7 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
   const addedChanges = changes.filter(
     (change) => !earlierChanges.some(({ ref }) => buildTaskKey('', ref) === buildTaskKey('', change.ref)),
   );
+  const adoptedObjects = [...(earlier?.adoptedObjects ?? []), ...(context.plan.adoptedObjects ?? [])];
   // No changes are listed for Helm, which has its own history, or for a first release, which has nothing to roll back
   // to.
   const listedChanges = via === 'helm' || isFirst ? [] : [...earlierChanges, ...addedChanges];
@@ -129,6 +130,7 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
     ...(untested !== undefined && { untested }),
     ...(staleReaders !== undefined && { staleReaders }),
     ...(previousBuilds !== undefined && { previousBuilds }),
+    ...(adoptedObjects.length > 0 && { adoptedObjects: adoptedObjects.slice(0, MAX_ANNOTATED_CHANGES) }),
     ...(isFirst && { isFirst }),
   };
 };

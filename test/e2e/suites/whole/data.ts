@@ -189,6 +189,19 @@ const runRollbackHooksCase = async (app: HelmApp): Promise<void> => {
   app.expectEqual("the hook's Secret keeps its UID after `command: rollback`", await readSecret(), before);
 };
 
+const runAdoptedObjectCase = async (app: HelmApp): Promise<void> => {
+  await app.install();
+  const configMap = (await app.helm('template', app.chart, '--set', 'flags=1')).output
+    .split('---')
+    .find((document) => document.includes('kind: ConfigMap'));
+  const name = (await app.kubectl(['create', '-f', '-', '-o', 'name'], configMap)).trim();
+  const before = await app.field(name, '.metadata.uid');
+  app.expectOutcome('a release', await app.upgrade('--set tag=v2,flags=1 --take-ownership'), PROMOTED_OUTCOME);
+  const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
+  app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED_OUTCOME);
+  app.expectEqual('the ConfigMap that the release adopted stays', await app.field(name, '.metadata.uid'), before);
+};
+
 const runPruneCase = async (app: HelmApp): Promise<void> => {
   if (isLeftOutOnOldest(app.context.claims, 'prune', 'persistentVolumeClaimRetentionPolicy')) return;
   const renderChart = async (tag: string): Promise<string> =>
@@ -298,6 +311,7 @@ export const DATA_SAFETY_CASES: readonly HelmCase[] = [
   { name: 'atomic', short: [4], play: runHelmAtomicRollbackCase },
   { name: 'hooks', short: [4], play: runHooksKeepDataCase },
   { name: 'rollback-hooks', short: [], play: runRollbackHooksCase },
+  { name: 'adopted', short: [], play: runAdoptedObjectCase },
   { name: 'crd', short: [4], only: 4, play: runCrdRollbackCase },
   { name: 'turns', short: [3], play: runConcurrentUpgradesCase },
   { name: 'prune', short: [3], only: 3, play: runPruneCase },
