@@ -1,3 +1,4 @@
+import { MAX_LIST_PAGES, MAX_SCRAPE_BODY_BYTES } from '../../base/calls/response-limits.ts';
 import type { Finding } from '../../base/findings/finding.ts';
 import { toGoEscapedJson } from '../../base/kube/json-patch.ts';
 import type { KubeObject, Metadata, WriteRequest } from '../../base/kube/objects.ts';
@@ -29,8 +30,10 @@ import { watchObjects } from './watch.ts';
 const PAGE_SIZE = 500;
 const FIELD_MANAGER = 'canary-rollout';
 const MAX_LOG_BYTES = 64 * 1024;
-const MAX_POD_RESPONSE_BYTES = 2 * 1024 * 1024;
+const MAX_RECENT_LOG_BYTES = 2 * 1024 * 1024;
 const PROMETHEUS_TEXT_ACCEPT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
+const OVER_LIMIT_ADVICE =
+  'Check that `server` in the kubeconfig is the API server, or delete unused objects of this kind';
 
 export interface ConnectedCluster extends Cluster {
   /** A line for the log that names the API server and where it was configured. */
@@ -86,7 +89,7 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
       const call: ApiCall = {
         ...buildApiGetRequest(proxyPath, PROMETHEUS_TEXT_ACCEPT),
         isSingleAttempt: true,
-        maxResponseBytes: MAX_POD_RESPONSE_BYTES,
+        maxResponseBytes: MAX_SCRAPE_BODY_BYTES,
       };
       return fetchThroughApiProxy(sender, call, signal);
     },
@@ -101,7 +104,7 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
     },
     readLogs: (pod, container, lines, previous, signal, seconds) => {
       const sinceOptions =
-        seconds === undefined ? {} : { sinceSeconds: seconds, timestamps: 'true', limitBytes: MAX_POD_RESPONSE_BYTES };
+        seconds === undefined ? {} : { sinceSeconds: seconds, timestamps: 'true', limitBytes: MAX_RECENT_LOG_BYTES };
       const query = {
         container,
         tailLines: lines,
@@ -123,7 +126,8 @@ const sendJsonRequest = async (sender: ApiSender, call: ApiCall, signal: AbortSi
   const outcome = await sender.send(call, signal);
   if (outcome.kind === 'answer') return parseApiJsonResponse(call, outcome.answer, sender.session().redact);
   const { isTransient, ...problem } = outcome;
-  return { ...problem, ...(!isTransient && { isPermanent: true }) };
+  const message = problem.isTooLarge ? `${problem.message}. ${OVER_LIMIT_ADVICE}` : problem.message;
+  return { ...problem, message, ...(!isTransient && { isPermanent: true }) };
 };
 
 /**
@@ -182,7 +186,7 @@ const fetchAllListPages = async (
 ): Promise<CallResult<readonly KubeObject[]>> => {
   const objects: KubeObject[] = [];
   let token: string | null = null;
-  do {
+  for (let pageCount = 0; pageCount < MAX_LIST_PAGES; pageCount += 1) {
     const page: CallResult<Readonly<Record<string, unknown>>> = await requestJson(
       buildApiGetRequest(buildListPath(ref, { limit: PAGE_SIZE, continue: token }), buildAcceptHeader(ref)),
       signal,
@@ -192,8 +196,10 @@ const fetchAllListPages = async (
     if (Array.isArray(items))
       objects.push(...items.map((item) => stripToNameIfRequested(toKubeObject(item, ref), ref)));
     token = readContinueToken(metadata);
-  } while (token !== null);
-  return { kind: 'ok', value: objects };
+    if (token === null) return { kind: 'ok', value: objects };
+  }
+  const message = `the list of ${ref.plural} has more than ${MAX_LIST_PAGES} pages. ${OVER_LIMIT_ADVICE}`;
+  return { kind: 'unreachable', message, isPermanent: true };
 };
 
 const readContinueToken = (metadata: unknown): string | null => asString(asRecord(metadata)['continue']) || null;

@@ -9,17 +9,13 @@ import {
 } from 'node:http';
 import { type RequestOptions, request as requestHttps } from 'node:https';
 import { createSecureContext, TLSSocket } from 'node:tls';
+import { describeResponseOverLimit, MAX_API_RESPONSE_BYTES } from '../../base/calls/response-limits.ts';
 import type { LoadedKubeconfig } from '../../base/kubeconfig/load.ts';
 import type { LocalFault } from '../../base/ports/cluster.ts';
 import { parseRetryAfter } from '../../base/util/retry-after.ts';
 import { findRejectedCertificate } from '../../base/util/tls-errors.ts';
 import { CredentialError } from './credentials.ts';
 
-/**
- * The size limit for an API response. Only an unrealistic response exceeds it, such as a list page of 500 objects of 1
- * MiB each.
- */
-const MAX_BODY_BYTES = 64 * 1024 * 1024;
 /**
  * An idle connection to the API server is closed after this long. API servers and load balancers have longer idle
  * timeouts, so no request is sent on a connection that they are about to close.
@@ -90,7 +86,7 @@ export const fetchApiResponse = async (
 ): Promise<ApiResponse> => {
   const response = await openApiResponseStream(kubeconfig, call, userAgent, signal);
   try {
-    const body = await readResponseText(response, call.maxResponseBytes ?? MAX_BODY_BYTES);
+    const body = await readResponseText(response, call.maxResponseBytes ?? MAX_API_RESPONSE_BYTES);
     const retryAfter = response.headers['retry-after'] ?? null;
     return { status: response.statusCode ?? 0, body, retryAfterMs: parseRetryAfter(retryAfter, Date.now()) };
   } catch (error) {
@@ -202,7 +198,7 @@ const readResponseText = async (response: IncomingMessage, maxBytes: number): Pr
   for await (const chunk of response) {
     chunks.push(chunk);
     size += chunk.length;
-    if (size > maxBytes) throw new TooLargeError(`the response is larger than ${maxBytes / 1024 / 1024} MiB`, false);
+    if (size > maxBytes) throw new TooLargeError(describeResponseOverLimit(maxBytes), false);
   }
   return Buffer.concat(chunks).toString('utf8');
 };

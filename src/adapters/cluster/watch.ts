@@ -1,6 +1,7 @@
 // Streams the events of a Kubernetes watch.
 
 import type { IncomingMessage } from 'node:http';
+import { MAX_API_RESPONSE_BYTES } from '../../base/calls/response-limits.ts';
 import type { KubeObject } from '../../base/kube/objects.ts';
 import type { ListRef } from '../../base/kube/refs.ts';
 import type { WatchEvent } from '../../base/ports/cluster.ts';
@@ -46,13 +47,18 @@ export async function* watchObjects(
   }
 }
 
-/** Yields the non-empty lines of a streamed response. If the caller stops iterating, the connection is closed. */
+/**
+ * Yields the non-empty lines of a streamed response. The connection is closed if a line is too long, or if the caller
+ * stops iterating.
+ */
 async function* readResponseLines(response: IncomingMessage): AsyncGenerator<string> {
   let partialLine = '';
   response.setEncoding('utf8');
   for await (const chunk of response) {
-    const lines = (partialLine + chunk).split('\n');
+    const lines: string[] = chunk.split('\n');
+    lines[0] = partialLine + lines[0];
     partialLine = lines.pop() ?? '';
+    if (partialLine.length > MAX_API_RESPONSE_BYTES) return;
     yield* lines.filter((line) => line !== '');
   }
 }

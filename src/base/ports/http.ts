@@ -21,7 +21,7 @@ export interface HttpOptions {
   readonly ca: string | null;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  /** The maximum response size, 16 MiB by default. A larger response is reported as `unreachable`. */
+  /** The maximum response size, by default `MAX_HTTP_RESPONSE_BYTES`. A larger response is `unreachable`. */
   readonly maxResponseBytes?: number;
   /**
    * The number of retries after a network error or a 5xx response. The default for a GET is 2. A response with a

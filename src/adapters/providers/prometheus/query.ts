@@ -8,6 +8,7 @@ import { type Ms, problem } from '../../../base/util/units.ts';
 import { createUnreachable, type PrometheusQueryResult, parseQueryReply, type RunQuery } from './response.ts';
 
 const TIMEOUT_MS = 10_000;
+const TOO_LARGE_HINT = '. Select fewer series, with more label matchers or a recording rule';
 
 export interface QueryOptions {
   readonly spec: PrometheusSpec;
@@ -87,8 +88,10 @@ const createDirectQuerySender =
     // A ClusterIP picks a replica for each connection, so a repeated query on an open one would reach the same replica.
     const connection = hasReplicas?.() === true && { closesConnection: true };
     const response = await http.get(url.href, { headers: spec.headers, ca: spec.ca, timeoutMs, signal, ...connection });
-    if (response.kind === 'unreachable')
-      return buildPrometheusUnreachableResult(`${response.message}${suggestServiceAddress(address, response.message)}`);
+    if (response.kind === 'unreachable') {
+      const hint = response.cause === 'too-large' ? TOO_LARGE_HINT : suggestServiceAddress(address, response.message);
+      return buildPrometheusUnreachableResult(`${response.message}${hint}`);
+    }
     return { result: parseQueryReply(response.status, response.body, response.retryAfterMs), body: response.body };
   };
 
@@ -100,7 +103,11 @@ const createProxiedQuerySender =
     if (response.kind !== 'ok') {
       const retryAfterMs = response.kind === 'throttled' ? response.retryAfterMs : null;
       const serviceHint = response.kind === 'missing' ? ` (Service ${address.namespace}/${address.name})` : '';
-      return buildPrometheusUnreachableResult(`API server proxy: ${response.message}${serviceHint}`, retryAfterMs);
+      const sizeHint = response.kind === 'unreachable' && response.isTooLarge ? TOO_LARGE_HINT : '';
+      return buildPrometheusUnreachableResult(
+        `API server proxy: ${response.message}${serviceHint}${sizeHint}`,
+        retryAfterMs,
+      );
     }
     const { status, body, retryAfterMs = null } = response.value;
     return { result: parseQueryReply(status, body, retryAfterMs), body };

@@ -1,10 +1,10 @@
+import { MAX_SCRAPE_BODY_BYTES } from '../../../base/calls/response-limits.ts';
 import type { CallProblem, Cluster } from '../../../base/ports/cluster.ts';
 import type { Http } from '../../../base/ports/http.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { type ExpositionSample, parsePrometheusExposition } from '../exposition.ts';
 import type { PodMetricsEndpoint } from './endpoint.ts';
 
-export const MAX_SCRAPE_BODY_BYTES = 2 * 1024 * 1024;
 /**
  * The timeouts for scraping a pod by IP, and for the fallback through the API server's proxy. Together they last a
  * little longer than the one-second poll interval.
@@ -176,6 +176,6 @@ const createScrapeError = (
  * scrapes.
  */
 const createResponseTooLargeError = (message: string): PodScrapeResult => ({
-  ...createScrapeError('unreachable', message),
+  ...createScrapeError('unreachable', `${message}. Export fewer series, or read the metrics from \`prometheus\``),
   responseBytes: MAX_SCRAPE_BODY_BYTES,
 });

@@ -15,6 +15,7 @@ import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { extractResponseErrorText } from '../prometheus/error-text.ts';
 import { createProviderSecretRedactor, getProviderBaseUrl } from '../prometheus/query.ts';
 import type { QueryProblem } from '../prometheus/response.ts';
+import { toHttpResult } from '../proxied-result.ts';
 
 /**
  * The timeout for one request to a vendor. It expires before the timeout of the whole poll, so that the user sees an
@@ -75,7 +76,10 @@ export const fetchVendorRows = async (
   const { vendor, spec } = options;
   const redact = createProviderSecretRedactor(spec);
   const response = await sendVendorHttpRequest(options, vendor.buildRequest(range), signal);
-  if (response.kind === 'unreachable') return createProviderProblem('metrics-unreachable', redact(response.message));
+  if (response.kind === 'unreachable') {
+    const hint = response.cause === 'too-large' ? '. Filter or sum the query, so that it returns fewer series' : '';
+    return createProviderProblem('metrics-unreachable', `${redact(response.message)}${hint}`);
+  }
   const formatErrorSuffix = (text: string): string => {
     const errorText = extractResponseErrorText(JSON.stringify(redact(text)));
     return errorText === null ? '' : `: ${errorText}`;
@@ -161,10 +165,7 @@ const sendVendorHttpRequest = async (
   const headers = [...userHeaders.filter(([name]) => name.toLowerCase() !== 'content-type'), ...vendorHeaders];
   if (address.kind === 'service') {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
-    const response = await cluster.proxy(address, `${url.pathname}${url.search}`, deadline, headers);
-    return response.kind === 'ok'
-      ? { kind: 'answer', retryAfterMs: null, ...response.value }
-      : { kind: 'unreachable', message: `API server proxy: ${response.message}` };
+    return toHttpResult(await cluster.proxy(address, `${url.pathname}${url.search}`, deadline, headers));
   }
   // One retry is allowed, because an idle connection may have been closed since the last poll. A query changes nothing,
   // even as a POST.

@@ -1,5 +1,6 @@
 // Fetches a web endpoint's JSON response, and reads metrics from it by JSON path.
 
+import { MAX_WEB_RESPONSE_BYTES } from '../../../base/calls/response-limits.ts';
 import {
   hasPathTraversal,
   isUnderWebBaseUrl,
@@ -12,6 +13,7 @@ import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { Http, HttpResult } from '../../../base/ports/http.ts';
 import { parseJsonPath, readNumbersAtJsonPath, suggestJsonKey } from '../../../base/util/json-path.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
+import { toHttpResult } from '../proxied-result.ts';
 import {
   createInvalidEndpointProblem,
   ENDPOINT_TIMEOUT_MS,
@@ -30,7 +32,6 @@ export interface WebRequestOptions {
 
 export type JsonResult = Result<unknown, MissingValue>;
 
-const MAX_RESPONSE_BYTES = 2 * 1024 * 1024;
 const DEFAULT_HEADERS: WebSpec['headers'] = [
   ['accept', 'application/json'],
   ['cache-control', 'no-cache'],
@@ -48,17 +49,10 @@ const sendWebRequest = async (
       ...DEFAULT_HEADERS.filter(([defaultName]) => !userHeaders.some(([name]) => name.toLowerCase() === defaultName)),
       ...userHeaders,
     ];
-    return http.get(url, { headers, ca, timeoutMs, signal, maxResponseBytes: MAX_RESPONSE_BYTES });
+    return http.get(url, { headers, ca, timeoutMs, signal, maxResponseBytes: MAX_WEB_RESPONSE_BYTES });
   }
-  const response = await cluster.proxy(
-    service,
-    service.path,
-    AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
-    userHeaders,
-  );
-  return response.kind === 'ok'
-    ? { kind: 'answer', retryAfterMs: null, ...response.value }
-    : { kind: 'unreachable', message: `API server proxy: ${response.message}` };
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+  return toHttpResult(await cluster.proxy(service, service.path, deadline, userHeaders));
 };
 
 const describeHttpErrorStatus = (status: number): string => {
@@ -83,6 +77,8 @@ export const fetchEndpointJson = async (
   // saved state, which is untrusted.
   if (hasPathTraversal(url)) return createInvalidEndpointProblem('`url` has `..` in its path');
   const response = await sendWebRequest(options, url, signal);
+  if (response.kind === 'unreachable' && response.cause === 'too-large')
+    return toUnreachableProblem(`${response.message}. Set \`url\` to an endpoint that returns less data`);
   if (response.kind === 'unreachable') return toUnreachableProblem(`the endpoint did not respond: ${response.message}`);
   if (response.status !== 200)
     return toUnreachableProblem(`the endpoint ${describeHttpErrorStatus(response.status)}`, response.retryAfterMs);

@@ -3,6 +3,7 @@ import { Agent as HttpsAgent } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fetch, { FetchError, type RequestInit } from 'node-fetch';
+import { describeResponseOverLimit, MAX_HTTP_RESPONSE_BYTES } from '../../../base/calls/response-limits.ts';
 import { retry } from '../../../base/calls/retry.ts';
 import type { AnyMethodHttp, Http, HttpFailure, HttpOptions, HttpResult } from '../../../base/ports/http.ts';
 import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
@@ -17,8 +18,6 @@ import {
   withMetadataAddressCheck,
 } from './refused-address.ts';
 
-/** The default size limit for a response body. A metrics provider that sends more is broken or hostile. */
-const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const DEFAULT_RETRIES = 2;
 /** The backoff before the first retry. It triples with each further retry. */
 const INITIAL_BACKOFF_MS = 100;
@@ -94,7 +93,7 @@ const sendWithRetries = async (
   try {
     if (isBlockedHost(url.hostname)) throw new RefusedAddressError(url.hostname);
     const agent = getAgent(url, options.ca);
-    const size = options.maxResponseBytes ?? MAX_BODY_BYTES;
+    const size = options.maxResponseBytes ?? MAX_HTTP_RESPONSE_BYTES;
     const result = await retry(() => sendRequestOnce(url, { ...call, headers, agent, size, signal }), {
       maxAttempts: (options.retries ?? DEFAULT_RETRIES) + 1,
       shouldRetry: isTransientFailure,
@@ -177,10 +176,7 @@ const describeRequestFailure = (
   if (!(error instanceof Error)) return ['the request failed'];
   const { code, type } = getErrorCodeAndType(error);
   if (type === 'max-size')
-    return [
-      `the response is larger than ${(options.maxResponseBytes ?? MAX_BODY_BYTES) / 1024 / 1024} MiB`,
-      'too-large',
-    ];
+    return [describeResponseOverLimit(options.maxResponseBytes ?? MAX_HTTP_RESPONSE_BYTES), 'too-large'];
   const certificate = findRejectedCertificate(code);
   if (certificate === 'server') return [`the TLS certificate is not trusted (${code})`, 'certificate'];
   if (certificate === 'client') return [`the server requires a client certificate, which is not supported (${code})`];
