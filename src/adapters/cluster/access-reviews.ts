@@ -1,11 +1,9 @@
 // Checks RBAC permissions with SelfSubjectAccessReviews.
 
 import type { AccessReviewRequest, CallResult } from '../../base/ports/cluster.ts';
+import { mapInBatches } from '../../base/util/batches.ts';
 import { isRecord } from '../../base/util/shape.ts';
 import type { RequestJson } from './responses.ts';
-
-/** The number of SelfSubjectAccessReviews that are sent in parallel. More could get throttled by a small API server. */
-const MAX_PARALLEL_ACCESS_REVIEWS = 8;
 
 /**
  * Sends one SelfSubjectAccessReview for each permission, and stops at the first error. A resource may include a
@@ -16,13 +14,15 @@ export const runAccessReviews = async (
   questions: readonly AccessReviewRequest[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly boolean[]>> => {
+  const results = await mapInBatches(
+    questions,
+    (question) => runAccessReview(requestJson, question, signal),
+    ({ kind }) => kind !== 'ok',
+  );
   const decisions: boolean[] = [];
-  for (let start = 0; start < questions.length; start += MAX_PARALLEL_ACCESS_REVIEWS) {
-    const batch = questions.slice(start, start + MAX_PARALLEL_ACCESS_REVIEWS);
-    for (const result of await Promise.all(batch.map((question) => runAccessReview(requestJson, question, signal)))) {
-      if (result.kind !== 'ok') return result;
-      decisions.push(result.value);
-    }
+  for (const result of results) {
+    if (result.kind !== 'ok') return result;
+    decisions.push(result.value);
   }
   return { kind: 'ok', value: decisions };
 };

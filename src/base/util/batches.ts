@@ -1,5 +1,6 @@
 import pLimit from 'p-limit';
 
+/** More requests at once could get throttled by a small API server. */
 const MAX_CONCURRENT_CALLS = 8;
 
 /**
