@@ -1,7 +1,7 @@
 // Checks RBAC permissions with SelfSubjectAccessReviews.
 
 import type { AccessReviewRequest, CallResult } from '../../base/ports/cluster.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
+import { mapConcurrently } from '../../base/util/concurrency.ts';
 import { isRecord } from '../../base/util/shape.ts';
 import type { RequestJson } from './responses.ts';
 
@@ -14,7 +14,7 @@ export const runAccessReviews = async (
   questions: readonly AccessReviewRequest[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly boolean[]>> => {
-  const results = await mapInBatches(
+  const results = await mapConcurrently(
     questions,
     (question) => runAccessReview(requestJson, question, signal),
     ({ kind }) => kind !== 'ok',

@@ -10,7 +10,7 @@ import type { TrafficPathKind } from '../../base/ports/rule.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { listRouteTypes } from '../../base/traffic/backends.ts';
 import type { TrafficObjects } from '../../base/traffic/paths.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
+import { mapConcurrently } from '../../base/util/concurrency.ts';
 import { discoverServedRouteKinds } from './path-kinds.ts';
 
 /** Lists the routes in the `route` input. A Role may allow reading them, but not listing their kind. */
@@ -37,7 +37,7 @@ export const readTrafficObjects = async (
   const deploymentRouters = routers.filter(({ workloadAdapter }) => workloadAdapter === undefined);
   const routeKinds = await discoverServedRouteKinds(cluster, deploymentRouters, createApiTimeout());
   const routeTypes = listRouteTypes(routeKinds);
-  const lists = await mapInBatches([SERVICE, DEPLOYMENT, POD, ...routeTypes], async (type) => ({
+  const lists = await mapConcurrently([SERVICE, DEPLOYMENT, POD, ...routeTypes], async (type) => ({
     type,
     result: await cluster.list(createListRef(type, namespace), createApiTimeout()),
   }));

@@ -4,7 +4,7 @@
 import { listNamedDeployments } from '../../base/model/group.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import { rejectWithFindings } from '../../base/model/rejection.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
+import { mapConcurrently } from '../../base/util/concurrency.ts';
 import type { JobDependencies } from '../../core/rollout/run.ts';
 import type { PreflightInput } from '../../preflight/context.ts';
 import type { NeededPermissions } from '../../preflight/permissions/needed-permissions.ts';
@@ -19,7 +19,7 @@ export type PermissionsInput = PreflightInput &
   Pick<JobDependencies, 'findMemberSettings'> & { readonly files: WholeRelease };
 
 export const listAllReleasePermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
-  const members = await mapInBatches(listNamedDeployments(input.spec), (name) =>
+  const members = await mapConcurrently(listNamedDeployments(input.spec), (name) =>
     discoverReleasePermissions(selectMemberInput(input, name)),
   );
   const { spec, namespace, rolloutId, signal, files } = input;

@@ -10,7 +10,7 @@ import type { Reason } from '../../base/model/reason.ts';
 import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
+import { mapConcurrently } from '../../base/util/concurrency.ts';
 import {
   combineMembers,
   createContextForRollout,
@@ -190,7 +190,7 @@ const buildPlanOutcome = async (
   if (preflight.kind === 'first')
     return buildFirstReleasePlan(preflight, buildReleaseSubject(input, namespace), input.rolloutId);
   const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
-  const members = await mapInBatches(preflight.members, (member) => {
+  const members = await mapConcurrently(preflight.members, (member) => {
     const { cluster, workload, watchdog, provider } = selectMemberInput(input, member.plan.target.deployment);
     return buildPlanDetails(member, {
       cluster,

@@ -1,6 +1,6 @@
 import { type JobResult, type RolloutEntry, toJobResult } from '../../base/model/outcome.ts';
 import type { OpenRollout } from '../../base/ports/state-store.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
+import { mapConcurrently } from '../../base/util/concurrency.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { loadReleaseState } from '../../core/rollout/run.ts';
@@ -33,7 +33,7 @@ export const listTargetRollouts = async (input: ControlInput): Promise<Result<re
   const { deployment } = input.spec;
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   if (deployment !== null) {
-    const owners = await mapInBatches(input.spec.groupDeployments ?? [deployment], async (name) => {
+    const owners = await mapConcurrently(input.spec.groupDeployments ?? [deployment], async (name) => {
       const { ownerDeployment } = await loadReleaseState(input.openStateStore({ namespace, deployment: name }));
       return ownerDeployment ?? name;
     });

@@ -10,7 +10,7 @@ import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../../base/model/journal.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { OpenRollout, StateStore } from '../../base/ports/state-store.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
+import { mapConcurrently } from '../../base/util/concurrency.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import { asRecord } from '../../base/util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
@@ -90,12 +90,12 @@ const findBlockingRollout = async (
   others: readonly ObjectRef[],
   deadLeases: ReadonlySet<string>,
 ): Promise<BlockingRollout | undefined> => {
-  const blockers = await mapInBatches(others, (deployment) => readBlockingRollout(input, deployment));
+  const blockers = await mapConcurrently(others, (deployment) => readBlockingRollout(input, deployment));
   return blockers.filter((blocker) => blocker !== null).find(({ leaseVersion }) => !deadLeases.has(leaseVersion));
 };
 
 const readReleaseRecordFingerprint = async ({ cluster }: TurnInput, others: readonly ObjectRef[]): Promise<string> => {
-  const results = await mapInBatches(others, (ref) => cluster.read(ref, createApiTimeout()));
+  const results = await mapConcurrently(others, (ref) => cluster.read(ref, createApiTimeout()));
   return JSON.stringify(
     results.map((result) =>
       result.kind === 'ok' ? getObjectAnnotation(result.value, RELEASE_RECORD_ANNOTATION) : null,

@@ -17,7 +17,7 @@ import type { Spec } from '../../base/model/spec.ts';
 import { endsAtVerdict } from '../../base/model/until-verdict.ts';
 import { describeObjectChanges } from '../../base/model/whole-release.ts';
 import { repairFieldManagers } from '../../base/stored/upgrade/field-managers.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
+import { mapConcurrently } from '../../base/util/concurrency.ts';
 import { ok, problem } from '../../base/util/units.ts';
 import type { PreflightResult, ReadyPreflight } from '../../preflight/preflight.ts';
 import { withDiscoveryCache } from '../../preflight/routes/path-kinds.ts';
@@ -138,7 +138,7 @@ const checkCanaries = async (
   runPreflight: PreflightRunner,
 ): Promise<ResultOrFindings<readonly ReadyPreflight[]>> => {
   const cluster = withPlannedObjects(withDiscoveryCache(input.cluster), releasePlan);
-  const results = await mapInBatches(releasePlan.canaries, async (canary) => {
+  const results = await mapConcurrently(releasePlan.canaries, async (canary) => {
     const { name } = canary.ref;
     const memberInput = selectMemberInput(input, name);
     const spec = toRolloutSpec({ ...planning, spec: memberInput.spec }, releasePlan, canary);

@@ -2,7 +2,7 @@ import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import type { ReleaseNote } from '../../base/model/controller-note.ts';
 import { type JobResult, type RolloutEntry, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
-import { mapInBatches } from '../../base/util/batches.ts';
+import { mapConcurrently } from '../../base/util/concurrency.ts';
 import { createOutcomeReason } from './adapters/shared.ts';
 import { type ControllerCommandInput, findActiveControllerRelease, toControllerRolloutEntry } from './commands.ts';
 import { type ControllerContext, type ControllerPoll, logForController, type TrackedRelease } from './context.ts';
@@ -160,7 +160,7 @@ export const withControllerReleases = async (
   const nativeRollouts = outcome.kind === 'accepted' ? outcome.rollouts : [];
   const rollouts = nativeRollouts.filter(({ rollout }) => spec.deployment === null || rollout !== null);
   rollouts.push(
-    ...(await mapInBatches(matchingSnapshots, (snapshot) => inspectOrSweepRelease(input, snapshot))).flat(),
+    ...(await mapConcurrently(matchingSnapshots, (snapshot) => inspectOrSweepRelease(input, snapshot))).flat(),
   );
   const reason = summarizeRolloutEntries(spec.command === 'sweep', rollouts);
   return toJobResult({ kind: 'accepted', reason, rollouts, failed: reason.code === 'sweep-failed' });

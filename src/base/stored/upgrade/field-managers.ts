@@ -3,7 +3,7 @@
 // then cannot change them.
 import { ANNOTATION_PREFIX } from '../../kube/fencing-tokens.ts';
 import { getObjectAnnotation, type KubeObject, type ManagedFieldsEntry } from '../../kube/objects.ts';
-import { mapInBatches } from '../../util/batches.ts';
+import { mapConcurrently } from '../../util/concurrency.ts';
 
 const UNKNOWN_MANAGER = 'before-first-apply';
 
@@ -30,7 +30,7 @@ export const repairFieldManagers = async <Item extends { readonly live: KubeObje
   handOver: (item: Item) => Promise<string | null>,
   log: (text: string) => void,
 ): Promise<void> => {
-  await mapInBatches(items, async (item) => {
+  await mapConcurrently(items, async (item) => {
     const name = item.live !== null && lacksFieldManager(item.live) ? await handOver(item) : null;
     if (name !== null) log(`Repaired the field managers that an earlier version left on ${name}`);
   });

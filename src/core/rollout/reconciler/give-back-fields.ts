@@ -10,7 +10,7 @@ import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { CallProblem, Cluster } from '../../../base/ports/cluster.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import type { ReconcileContext } from './context.ts';
 
 const MAX_ATTEMPTS = 5;
@@ -50,7 +50,7 @@ export const giveBackFields = async (
 ): Promise<WriteOutcome> => {
   const stableKey = toCacheKey(workload.getStableRef(target.namespace, target.deployment));
   const notes: string[] = [];
-  const problems = await mapInBatches(listBorrowedObjects(workload, target), async (ref) => {
+  const problems = await mapConcurrently(listBorrowedObjects(workload, target), async (ref) => {
     const recorded = fieldOwners[toCacheKey(ref)] ?? [];
     // A released image must not go to the `kubectl set image` of an earlier hotfix, with which the team would conflict.
     const isReleased = phase === 'promoting' && !promotion.isUndoing && toCacheKey(ref) === stableKey;

@@ -6,7 +6,7 @@ import type { RolloutEntry, RunOutcome } from '../../../base/model/outcome.ts';
 import { REASONS } from '../../../base/model/reason.ts';
 import type { ControlSpec } from '../../../base/model/spec.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getClusterReleaseStatus, toReportSubject } from '../../../report/clusters.ts';
 import { toPlainText } from '../../../report/inline.ts';
@@ -66,7 +66,7 @@ const readStableVersions = async (
 ): Promise<StatusPageSnapshot['stable']> => {
   const findStable = createStableWorkloadFinder(cluster, AbortSignal.timeout(CLUSTER_READ_TIMEOUT_MS));
   const uniqueRefs = [...new Map(names.map((ref) => [formatReportTargetName(ref), ref])).values()];
-  const versions = await mapInBatches(uniqueRefs, async ({ namespace, deployment }) => {
+  const versions = await mapConcurrently(uniqueRefs, async ({ namespace, deployment }) => {
     const result = await findStable(namespace, deployment);
     if (result.kind === 'missing') return null;
     if (result.kind !== 'ok') return { namespace, deployment, version: null };

@@ -5,7 +5,7 @@ import { ALL_CLUSTERS } from '../../../adapters/github/clusters/groups.ts';
 import { getJsonString } from '../../../adapters/github/json.ts';
 import { type CommitStatus, fetchCommitStatuses, parseCommitStatusName } from '../../../adapters/github/status.ts';
 import { isRollingBackOrNoOpDescription } from '../../../adapters/github/status-text.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { asArray } from '../../../base/util/shape.ts';
 import type { HistorySource } from '../../../config/fleet/settings.ts';
 import { RELEASE_STATUS_DISPLAY } from '../../../report/clusters.ts';
@@ -86,7 +86,7 @@ const fetchRepositoryHistory = async (
     recordProblem(pulls.problem, 'pull-requests');
   }
 
-  const responses = await mapInBatches(
+  const responses = await mapConcurrently(
     [...titles.keys()].filter((sha) => sha !== null),
     async (sha) => ({ sha, read: await fetchCommitStatuses(client, { owner, repo, sha }, 'all') }),
     ({ read }) => !read.ok && read.problem.kind !== 'not-found',
@@ -111,7 +111,7 @@ export const fetchRolloutHistory = async (
   const reach = `the last ${MAX_HISTORY_COMMITS} commits and ${MAX_HISTORY_PULL_REQUESTS} pull requests of ${names.join(', ')}`;
   if (client === null)
     return { rollouts: [], reach, problems: ['Past rollouts are missing: they need `github-token`.'] };
-  const histories = await mapInBatches(sources, (source) => fetchRepositoryHistory(client, source));
+  const histories = await mapConcurrently(sources, (source) => fetchRepositoryHistory(client, source));
   return {
     rollouts: histories.flatMap(({ rollouts }) => rollouts),
     reach,

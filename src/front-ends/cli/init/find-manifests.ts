@@ -3,7 +3,7 @@ import { posix, relative, resolve, sep } from 'node:path';
 import { getImageRepository, stripImageTagAndDigest } from '../../../base/kube/image-name.ts';
 import { type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
 import { listWorkloadImages, withWorkloadImages } from '../../../base/kube/workloads.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { listManifestObjects, loadManifests } from '../../../releases/whole-release/manifests.ts';
@@ -153,7 +153,7 @@ export const discoverKustomization = async (
 ): Promise<Result<ReleaseSetup | null, StopReason>> => {
   const folders = listKustomizationFolders(cli, app);
   const quietApp = { ...app, logToolError: () => undefined };
-  const builds = await mapInBatches(folders.slice(0, MAX_BUILT_KUSTOMIZATIONS), (folder) =>
+  const builds = await mapConcurrently(folders.slice(0, MAX_BUILT_KUSTOMIZATIONS), (folder) =>
     readAppManifests(quietApp, [folder]),
   );
   const skipped = folders.filter((_, index) => builds[index]?.ok !== true);

@@ -7,7 +7,7 @@ import { describeFieldManager } from '../../../base/kube/field-managers.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { Cluster, FieldConflict } from '../../../base/ports/cluster.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import type { HelmCommand } from './command.ts';
 import { buildHelmServerSideApplyRequest, withHelmReleaseMetadata } from './ownership.ts';
@@ -28,7 +28,7 @@ export const findApplyConflicts = async (
   candidates: readonly ApplyCandidate[],
 ): Promise<readonly (ApplyCandidate & { readonly conflicts: readonly FieldConflict[] })[]> => {
   if (hasFlag('--force-conflicts', '--force', '--force-replace')) return [];
-  const results = await mapInBatches(candidates, async (candidate) => {
+  const results = await mapConcurrently(candidates, async (candidate) => {
     const request = buildHelmServerSideApplyRequest(
       candidate.ref,
       withHelmReleaseMetadata(candidate.desired, releaseName, namespace),

@@ -8,7 +8,7 @@ import { listNamedDeployments } from '../../../base/model/group.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { wereSecretsRecorded } from '../../../base/stored/upgrade/previous-annotations.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
@@ -51,7 +51,7 @@ const readUndoneObjects = async (
     [...release.rollbackEntries, ...release.record.changes].map(({ ref }) => [toCacheKey(ref), ref]),
   );
   const findings: Finding[] = [];
-  const objects = await mapInBatches([...refs], async ([key, ref]): Promise<readonly UndoneObject[]> => {
+  const objects = await mapConcurrently([...refs], async ([key, ref]): Promise<readonly UndoneObject[]> => {
     if (createdKeys.has(key)) return [];
     const result = await cluster.read(ref, planning.signal);
     if (result.kind === 'forbidden') forbiddenRefs.push(ref);

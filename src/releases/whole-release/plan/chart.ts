@@ -5,7 +5,7 @@ import { toRefKey } from '../../../base/kube/identity.ts';
 import { getObjectAnnotation, type KubeObject, SECRET } from '../../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
@@ -61,16 +61,19 @@ const renderChartForPlan = async (
 ): Promise<ResultOrFindings<RenderedSource>> => {
   const source = await wholeRelease.renderForPlan(helm, namespace, isInstall);
   if (!source.ok || source.value.chart === undefined) return source;
-  const documents = await mapInBatches(source.value.chart.generated, async (document): Promise<GeneratedDocument> => {
-    const secret = document.keys.length === 0 ? null : await parseRenderedDocument(wholeRelease.tools, document.text);
-    if (secret === null || !document.id.startsWith('object/')) return document;
-    const ref = createObjectRef(SECRET, secret.metadata.namespace || namespace, secret.metadata.name);
-    const live = await wholeRelease.cluster.read(ref, signal);
-    if (live.kind !== 'ok' || !isLeftOverFromRollback(namespace, installed, live.value)) return document;
-    const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
-    report('helm-generated-value', { where: 'helm', message, advice: 'Make the chart keep them with `lookup`' });
-    return withLiveSecretValues(document, secret, live.value);
-  });
+  const documents = await mapConcurrently(
+    source.value.chart.generated,
+    async (document): Promise<GeneratedDocument> => {
+      const secret = document.keys.length === 0 ? null : await parseRenderedDocument(wholeRelease.tools, document.text);
+      if (secret === null || !document.id.startsWith('object/')) return document;
+      const ref = createObjectRef(SECRET, secret.metadata.namespace || namespace, secret.metadata.name);
+      const live = await wholeRelease.cluster.read(ref, signal);
+      if (live.kind !== 'ok' || !isLeftOverFromRollback(namespace, installed, live.value)) return document;
+      const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
+      report('helm-generated-value', { where: 'helm', message, advice: 'Make the chart keep them with `lookup`' });
+      return withLiveSecretValues(document, secret, live.value);
+    },
+  );
   const pinnedSource = await wholeRelease.useGenerated(documents);
   if (!pinnedSource.ok || pinnedSource.value.chart === undefined) return pinnedSource;
   return ok({ ...pinnedSource.value, renderedRelease: pinnedSource.value.chart.release });
@@ -212,7 +215,10 @@ export const planHelmDeletions = async (
     .flatMap((object) => locate(object) ?? []);
   if (helm?.rollbackTo !== undefined)
     return planRollbackDeletions(planning, refs, desiredObjects, report, adoptedByUndoneRelease);
-  const reads = await mapInBatches(refs, async (ref) => ({ ref, live: await wholeRelease.cluster.read(ref, signal) }));
+  const reads = await mapConcurrently(refs, async (ref) => ({
+    ref,
+    live: await wholeRelease.cluster.read(ref, signal),
+  }));
   const deleted = reads.filter(
     ({ live }) => live.kind !== 'missing' && !(live.kind === 'ok' && hasKeepResourcePolicy(live.value)),
   );

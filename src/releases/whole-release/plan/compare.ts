@@ -6,7 +6,7 @@ import { getApiGroup, type KubeObject, type Permission, type WriteRequest } from
 import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import { isJobKind } from '../../../base/kube/workloads.ts';
 import type { CallProblem, ServedKind } from '../../../base/ports/cluster.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { asArray, asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
@@ -131,7 +131,7 @@ export const readLiveObjectsAndDiff = async (
   { via, undoneDigest, merge }: Pick<DesiredRelease, 'via' | 'undoneDigest' | 'merge'>,
   locatedObjects: readonly { readonly ref: ObjectRef; readonly object: KubeObject }[],
 ): Promise<PlannedObjectsResult> => {
-  const results = await mapInBatches(locatedObjects, async (entry) => ({
+  const results = await mapConcurrently(locatedObjects, async (entry) => ({
     ...entry,
     answer: await cluster.read(entry.ref, signal),
   }));
@@ -173,7 +173,7 @@ export const dryRunPlannedObjects = async (
   const changedKinds = listKindsDefinedByCrds(
     items.filter(({ request }) => request !== null).map(({ afterRelease }) => afterRelease),
   );
-  const results = await mapInBatches(items, async (item): Promise<{ item: PlannedObject; refused?: Finding }> => {
+  const results = await mapConcurrently(items, async (item): Promise<{ item: PlannedObject; refused?: Finding }> => {
     if (item.request === null) return { item };
     const request = { ...item.request, ...(isLenient && { dropsUnknownFields: isLenient }) };
     const result = await sendStrictDryRun(wholeRelease.cluster, request, request.body, signal);

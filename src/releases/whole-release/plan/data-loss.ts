@@ -4,7 +4,7 @@
 import { downgradeAllowedErrors, toDeletionAllowEntry } from '../../../base/findings/allow.ts';
 import { collectFindings, hasErrors, type ReportFinding } from '../../../base/findings/finding.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
 import { getReplicaCount } from '../objects/replicas.ts';
@@ -32,7 +32,7 @@ export const checkUpgradeKeepsData = async (
   deletedObjects: readonly LiveObject[],
   report: ReportFinding,
 ): Promise<ResultOrFindings<readonly ObjectRef[]>> => {
-  const losses = await mapInBatches(deletedObjects, async ({ ref, live }) => ({
+  const losses = await mapConcurrently(deletedObjects, async ({ ref, live }) => ({
     ref,
     loss: await describeDataLostWithObject(wholeRelease.cluster, live),
   }));

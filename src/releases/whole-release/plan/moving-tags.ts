@@ -13,7 +13,7 @@ import {
   listWorkloadImages,
 } from '../../../base/kube/workloads.ts';
 import type { ImagePin, PlannedWholeRelease } from '../../../base/model/whole-release.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
 import { readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
 import type { PlanningContext } from './planning.ts';
@@ -55,7 +55,7 @@ const readRunningBuilds = async (
   { wholeRelease, namespace, signal }: PlanningContext,
   workloads: readonly KubeObject[],
 ): Promise<readonly ImagePin[]> => {
-  const builds = await mapInBatches(workloads, async (workload) => {
+  const builds = await mapConcurrently(workloads, async (workload) => {
     const images = listMovingTags([workload]);
     if (images.length === 0) return [];
     const pods = await wholeRelease.cluster.list(

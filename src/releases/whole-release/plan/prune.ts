@@ -13,7 +13,7 @@ import {
 } from '../../../base/kube/objects.ts';
 import { createListRef, createObjectRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
 import { FOLLOWER_KINDS, getWorkloadPodSpec } from '../../../base/kube/workloads.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import { readReleaseRecord } from '../objects/record.ts';
@@ -108,7 +108,7 @@ export const planPruning = async (
   const selector = spec?.pruneSelector ?? null;
   if (selector === null) return ok({ deleted: [] });
   const namespacedRefs = releasedRefs.filter((ref) => ref.namespace === namespace);
-  const lists = await mapInBatches(listKindsSearchedByPrune(releasedRefs, namespace), async (type) => ({
+  const lists = await mapConcurrently(listKindsSearchedByPrune(releasedRefs, namespace), async (type) => ({
     type,
     answer: await cluster.list(createListRef(type, namespace, selector), signal),
   }));

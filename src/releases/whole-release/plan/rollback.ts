@@ -12,7 +12,7 @@ import { mergePermissions } from '../../../base/kube/rbac.ts';
 import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { ReleaseRecord } from '../../../base/model/whole-release.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { checkRbacPermissions } from '../../../preflight/permissions/rbac.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
@@ -86,7 +86,7 @@ export const planRollbackDeletions = async (
   adoptedRefs: readonly ObjectRef[] = [],
 ): Promise<ResultOrFindings<Deletions>> => {
   const { cluster } = wholeRelease;
-  const results = await mapInBatches(addedRefs, async (ref) => ({ ref, result: await cluster.read(ref, signal) }));
+  const results = await mapConcurrently(addedRefs, async (ref) => ({ ref, result: await cluster.read(ref, signal) }));
   const added: LiveObject[] = [];
   for (const { ref, result } of results) {
     if (result.kind === 'ok') added.push({ ref, live: result.value });

@@ -3,7 +3,7 @@
 import { createApiTimeout } from '../../../base/calls/retry.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
@@ -89,7 +89,7 @@ export const restoreRevisionHooks = async (
   const signal = createApiTimeout();
   const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, hooks);
   if (!locate.ok) return locate;
-  const results = await mapInBatches(hooks, async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
+  const results = await mapConcurrently(hooks, async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
     const currentManifest = [...currentRevision.persistentHooks, ...currentRevision.objects].find((object) =>
       isSameKubeObject(namespace, object, manifest),
     );

@@ -6,7 +6,7 @@ import { createFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { asRecord, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
@@ -118,5 +118,5 @@ export const correctRevisionObjects = async (
       }),
     ]);
   };
-  return concatResultLists(await mapInBatches(targetObjects, correctObject));
+  return concatResultLists(await mapConcurrently(targetObjects, correctObject));
 };

@@ -4,7 +4,7 @@ import { createListRef, createObjectRef } from '../../../base/kube/refs.ts';
 import { getWorkloadPodSpec, withWorkloadPodSpec } from '../../../base/kube/workloads.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { ADDED_ENTRIES_ANNOTATION, readAddedEntryIds, withoutAddedEntries } from '../objects/additions.ts';
@@ -88,7 +88,7 @@ const saveEntries = async (
   if (index.kind !== 'ok') return reportFailure(index);
   if (hasRecordedStep(index.value, step)) return TASK_DONE;
 
-  const results = await mapInBatches(writes, (write) => buildEntry(context, write));
+  const results = await mapConcurrently(writes, (write) => buildEntry(context, write));
   // A write that cannot be predicted, as in a job without the files, cannot be made either. Its own task reports that.
   for (const result of results) if (!result.ok && result.problem.kind !== 'failed') return result.problem;
   const entries = results.flatMap((result) => (result.ok ? [result.value] : []));

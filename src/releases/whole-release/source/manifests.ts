@@ -6,7 +6,7 @@ import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects
 import { isJobKind, isJobOrPod, matchImagesByRepository, withWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { GeneratedDocument, PlannedMigration, WholeReleaseSpec } from '../../../base/model/whole-release.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import type { HelmRelease } from '../helm/release.ts';
@@ -152,10 +152,10 @@ const readManifestPaths = async (
     if (entry.kind === 'refused')
       return problem([createFinding('apply-unreadable', { where: input, message: `${path} ${entry.why}` })]);
     if (entry.kind === 'kustomization') return buildKustomization(reader, input, path, entry.folder);
-    // Files are parsed in batches to limit the number of concurrent processes. Each file that the built-in parser
+    // Only a few files are parsed at a time, to limit the number of processes. Each file that the built-in parser
     // rejects starts a kubectl process.
     return concatResultLists(
-      await mapInBatches(entry.files, (file) => parseManifestFile(reader, input, file.path, file.text)),
+      await mapConcurrently(entry.files, (file) => parseManifestFile(reader, input, file.path, file.text)),
     );
   };
   return concatResultLists(await Promise.all(paths.map(readManifestPath)));

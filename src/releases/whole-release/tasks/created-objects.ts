@@ -7,7 +7,7 @@ import { CONFIG_MAP, JOB, type KubeObject, POD } from '../../../base/kube/object
 import { getPodPhase } from '../../../base/kube/pods.ts';
 import { createListRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
 import { FOLLOWER_KINDS, isJobKind } from '../../../base/kube/workloads.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { selectObjectsToKeep } from '../objects/retention.ts';
 import { isSameKubeObject } from '../plan/compare.ts';
 import type { WholeRelease } from '../run/session.ts';
@@ -37,7 +37,7 @@ const listPossibleUsers = async (
   { cluster }: WholeRelease,
   namespace: string,
 ): Promise<readonly KubeObject[] | null> => {
-  const lists = await mapInBatches(USER_KINDS, (kind) =>
+  const lists = await mapConcurrently(USER_KINDS, (kind) =>
     cluster.list(createListRef(kind, namespace), createApiTimeout()),
   );
   if (lists.some(({ kind }) => kind !== 'ok' && kind !== 'forbidden' && kind !== 'missing')) return null;

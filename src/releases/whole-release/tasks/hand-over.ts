@@ -8,7 +8,7 @@ import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/
 import { isJobOrPod } from '../../../base/kube/workloads.ts';
 import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { updateManagedFields } from '../../../core/rollout/run.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildFieldConflictFinding, findApplyConflicts } from '../helm/conflicts.ts';
@@ -86,7 +86,7 @@ export const buildHandOverTask = (context: TaskContext, step: 'promote' | 'clean
     if (step === 'promote' && isHelmPlannedLast(context.plan))
       objects.push(...listRoutesAndAutoscalers(context).map((ref) => ({ ref, isReleased: false })));
     const uniqueObjects = [...new Map(objects.map((object) => [toCacheKey(object.ref), object])).values()];
-    const results = await mapInBatches(uniqueObjects, ({ ref, isReleased }) =>
+    const results = await mapConcurrently(uniqueObjects, ({ ref, isReleased }) =>
       handOverObject(context, ref, isReleased),
     );
     return (

@@ -3,7 +3,7 @@
 
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { toCacheKey } from '../../../base/kube/refs.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { ok } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
@@ -29,7 +29,7 @@ const readDroppedDataObjects = async (
   if (!dropped.ok) return dropped;
   const allowedKeys = (context.plan.helm?.allowedDeletions ?? []).map(toCacheKey);
   const candidates = dropped.value.filter(({ ref }) => !allowedKeys.includes(toCacheKey(ref)));
-  const losses = await mapInBatches(candidates, ({ live }) =>
+  const losses = await mapConcurrently(candidates, ({ live }) =>
     describeDataLostWithObject(context.wholeRelease.cluster, live),
   );
   return ok(candidates.filter((_, index) => losses[index] !== null));

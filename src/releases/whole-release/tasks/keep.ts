@@ -5,7 +5,7 @@ import { createApiTimeout } from '../../../base/calls/retry.ts';
 import { ANNOTATION_PREFIX } from '../../../base/kube/fencing-tokens.ts';
 import { getObjectAnnotation, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
+import { mapConcurrently } from '../../../base/util/concurrency.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { buildMergePatchRequest, withAddedAnnotations, withoutAnnotationKeys } from '../objects/apply.ts';
 import { HELM_RESOURCE_POLICY_ANNOTATION } from '../objects/retention.ts';
@@ -37,7 +37,7 @@ export const readLiveObjectsExcept = async (
   );
   if (!locate.ok) return problem({ kind: 'unreachable', why: locate.problem[0]?.message ?? 'API discovery failed' });
   const refs = selectedObjects.flatMap((object) => locate.value(object) ?? []);
-  const results = await mapInBatches(refs, async (ref) => ({
+  const results = await mapConcurrently(refs, async (ref) => ({
     ref,
     answer: await wholeRelease.cluster.read(ref, createApiTimeout()),
   }));
@@ -70,12 +70,12 @@ export const runWithTemporaryKeepPolicy = async (
   refs: readonly ObjectRef[],
   run: () => Promise<TaskResult>,
 ): Promise<TaskResult> => {
-  const annotateResults = await mapInBatches(refs, (ref) =>
+  const annotateResults = await mapConcurrently(refs, (ref) =>
     writeWithRetry(context, ref, (live) => buildAddKeepPolicyRequest(ref, live)),
   );
   let result = annotateResults.find(({ kind }) => kind !== 'done');
   if (result === undefined) result = await run();
-  await mapInBatches(refs, (ref) => writeWithRetry(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)));
+  await mapConcurrently(refs, (ref) => writeWithRetry(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)));
   return result;
 };
 

@@ -7,7 +7,7 @@ const MAX_CONCURRENT_CALLS = 8;
  * Maps a few items at a time, and keeps their order. Once `shouldStop` is true for a result, the items that have not
  * started are left out.
  */
-export const mapInBatches = async <Item, Value>(
+export const mapConcurrently = async <Item, Value>(
   items: readonly Item[],
   mapItem: (item: Item) => Promise<Value>,
   shouldStop: (value: Value) => boolean = () => false,

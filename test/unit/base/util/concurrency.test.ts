@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { mapInBatches } from '../../../../src/base/util/batches.ts';
+import { mapConcurrently } from '../../../../src/base/util/concurrency.ts';
 
 const ITEMS = Array.from({ length: 30 }, (_, index) => index);
 
@@ -8,7 +8,7 @@ test('maps eight items at a time, and keeps their order although the first ends 
   const { promise: lastItemStarted, resolve } = Promise.withResolvers<void>();
   const calls = { running: 0, most: 0 };
 
-  const values = await mapInBatches(ITEMS, async (item) => {
+  const values = await mapConcurrently(ITEMS, async (item) => {
     calls.running += 1;
     calls.most = Math.max(calls.most, calls.running);
     if (item === ITEMS.at(-1)) resolve();
@@ -22,7 +22,7 @@ test('maps eight items at a time, and keeps their order although the first ends 
 });
 
 test('starts no further item after a result that stops the mapping', async () => {
-  const values = await mapInBatches(
+  const values = await mapConcurrently(
     ITEMS,
     (item) => turn(item),
     (item) => item === 0,
