@@ -3,7 +3,6 @@ import { withEnvValuesHashed } from '../../base/kube/env-digests.ts';
 import { getApiGroup, SERVICE } from '../../base/kube/objects.ts';
 import { formatObjectRef, type ResourceKind } from '../../base/kube/refs.ts';
 import { getStateOwner, listNamedDeployments } from '../../base/model/group.ts';
-import type { MetricState } from '../../base/model/metric.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { SavedRollout } from '../../base/ports/state-store.ts';
@@ -12,8 +11,11 @@ import { asRecord, parseJson } from '../../base/util/shape.ts';
 import type { Json } from '../../base/util/units.ts';
 import { prepareMetricForSaving } from '../../core/analysis/samples.ts';
 
-/** The size limit of the saved state, which is half of a ConfigMap's limit. */
-export const MAX_STATE_BYTES = 512 * 1024;
+/**
+ * The size limit of the saved state, which is three quarters of a ConfigMap's limit:
+ * https://kubernetes.io/docs/concepts/configuration/configmap/#motivation
+ */
+export const MAX_STATE_BYTES = 768 * 1024;
 
 type ParsedRollout = Exclude<SavedRollout, { kind: 'reserved' }>;
 
@@ -35,9 +37,7 @@ const MAX_TEXT_LENGTH = 4_000;
 /**
  * Serialises a rollout for its ConfigMap. Effects in progress are not saved, because a resumed rollout polls again.
  * Neither is the last point read from each metric series, because a resumed rollout drops each series' first sample.
- *
- * Long texts, old commands and old warnings are truncated. If the state is still too large, the charts' data is
- * dropped, then the metrics of the oldest steps, and then the counts by HTTP route.
+ * Long texts, old commands and old warnings are truncated.
  */
 export const serialiseRollout = (
   rollout: Rollout,
@@ -60,33 +60,10 @@ export const serialiseRollout = (
     },
     effects: { pending: [] },
   });
-  const serialiseWithout = (strip: (metric: MetricState) => MetricState): string =>
-    serialiseRollout(updateRollout(rollout, { analysis: { metrics: analysis.metrics.map(strip) } }), holder);
-  const stepCount = record.steps.length;
-  let state = '';
-  for (const strippedSteps of [0, Math.floor(stepCount / 2), Math.max(0, stepCount - 1), stepCount]) {
-    const steps = record.steps.map((step, index) => (index < strippedSteps ? { ...step, metrics: [] } : step));
-    const { plan: storedPlan, ...rest } = updateRollout(bounded, { record: { steps } });
-    const restText = JSON.stringify({ schemaVersion: STATE_VERSION, ...rest, holder }, truncateLongStrings);
-    state = `${restText.slice(0, -1)},"plan":${JSON.stringify(storedPlan)}}`;
-    if (Buffer.byteLength(state) <= MAX_STATE_BYTES) return state;
-    if (analysis.metrics.some(({ timeline }) => timeline !== undefined)) return serialiseWithout(withoutTimeline);
-  }
-  const hasRoutes = analysis.metrics.some(
-    ({ counts, responsesByStep, latencyProfiles }) => (counts ?? responsesByStep ?? latencyProfiles) !== undefined,
-  );
-  return hasRoutes ? serialiseWithout(withoutPerRouteCounts) : state;
+  const { plan: savedPlan, ...rest } = bounded;
+  const restText = JSON.stringify({ schemaVersion: STATE_VERSION, ...rest, holder }, truncateLongStrings);
+  return `${restText.slice(0, -1)},"plan":${JSON.stringify(savedPlan)}}`;
 };
-
-const withoutTimeline = ({ timeline: _timeline, ...metric }: MetricState): MetricState => metric;
-
-const withoutPerRouteCounts = ({
-  counts: _counts,
-  assumedProbeCounts: _probes,
-  responsesByStep: _responses,
-  latencyProfiles: _latency,
-  ...metric
-}: MetricState): MetricState => metric;
 
 const truncateLongStrings = (_key: string, value: unknown): unknown =>
   typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : value;

@@ -50,6 +50,7 @@ export const createStateStore = (options: StateStoreOptions): StateStore => {
   const context = createStoreContext(cluster, clock, { namespace, deployment, routeKinds });
   let currentClaim: LockClaim | null = null;
   let validUntil: Ms | null = null;
+  const thinningLevels: number[] = [];
   // Saves run one at a time. Concurrent ones could arrive in any order, so that an older state overwrites the final
   // one.
   let lastSave: Promise<unknown> = Promise.resolve();
@@ -81,7 +82,10 @@ export const createStateStore = (options: StateStoreOptions): StateStore => {
     renew: (signal) => runWithLock((claim) => renewOrRestoreLease(context, claim, validUntil, signal)),
     heldUntil: () => validUntil,
     save: (rollout, signal) =>
-      runAfterPreviousSave(() => runWithLock((claim) => saveRolloutState(context, claim, rollout, signal))),
+      runAfterPreviousSave(() =>
+        runWithLock((claim) => saveRolloutState(context, claim, rollout, thinningLevels, signal)),
+      ),
+    findSizeProblem: findInitialSizeProblem,
     saveReservation: (owner, signal) =>
       runWithLock((claim) =>
         saveConfigMapData(context, claim, { state: serialiseReservation(deployment, owner) }, signal),
@@ -320,17 +324,29 @@ const writeLockTokenToStateConfigMap = async (
   return { kind: 'conflict', message: 'too many conflicts while claiming the state ConfigMap' };
 };
 
+const formatKibibytes = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
+
+/** A new rollout must leave room for its polls, steps and evidence. */
+const MAX_INITIAL_STATE_BYTES = MAX_STATE_BYTES - 96 * 1024;
+
+const findInitialSizeProblem: StateStore['findSizeProblem'] = (rollout, holder) => {
+  const size = Buffer.byteLength(serialiseState(rollout, holder));
+  if (size <= MAX_INITIAL_STATE_BYTES) return null;
+  return `The rollout's plan needs ${formatKibibytes(size)} in its ConfigMap, and the limit is ${formatKibibytes(MAX_INITIAL_STATE_BYTES)}`;
+};
+
 const saveRolloutState = async (
   context: StoreContext,
   claim: LockClaim,
   rollout: Rollout,
+  thinningLevels: number[],
   signal: AbortSignal,
 ): Promise<StateWriteResult> => {
-  const state = serialiseState(rollout, claim.holder);
+  const state = serialiseState(rollout, claim.holder, thinningLevels);
   const size = Buffer.byteLength(state);
   if (size > MAX_STATE_BYTES) {
-    const message = `the state is ${size} bytes, which exceeds the limit of ${MAX_STATE_BYTES} for its ConfigMap`;
-    return { kind: 'failed', problem: { kind: 'invalid', message, causes: [] } };
+    const message = `it needs ${formatKibibytes(size)} even without its details, and the limit is ${formatKibibytes(MAX_STATE_BYTES)}. Use fewer metrics or steps, or release fewer Deployments in one step`;
+    return { kind: 'failed', problem: { kind: 'invalid', message, causes: [] }, isTooLarge: true };
   }
   return saveConfigMapData(context, claim, { state, ...buildWatchdogHoldData(rollout) }, signal);
 };

@@ -53,6 +53,8 @@ export type RolloutEvent = { readonly now: Ms } & (
       readonly reason: string;
       readonly code?: ReasonCode;
       readonly credentialError?: string;
+      /** True if saving the same state again cannot succeed. */
+      readonly isPermanent?: true;
     }
   | { readonly kind: 'sampled'; readonly effect: number; readonly samples: readonly Sample[] }
   | { readonly kind: 'logs-read'; readonly effect: number; readonly reading: LogsReading }

@@ -42,7 +42,8 @@ export type StateWriteResult =
   | { readonly kind: 'saved' }
   /** The lock was lost. `how` is a clause for messages, such as `https://… took over the Lease`. */
   | { readonly kind: 'lost'; readonly how: string }
-  | { readonly kind: 'failed'; readonly problem: CallProblem };
+  /** With `isTooLarge`, the state was not sent, and a retry cannot succeed. */
+  | { readonly kind: 'failed'; readonly problem: CallProblem; readonly isTooLarge?: true };
 
 export type { RolloutCommand };
 
@@ -102,6 +103,8 @@ export interface StateStore {
   heldUntil(): Ms | null;
   /** Saves the rollout state. This run must hold the lock. */
   save(rollout: Rollout, signal: AbortSignal): Promise<StateWriteResult>;
+  /** Returns a message if a rollout that has not started yet is too large to be saved until its end, or else null. */
+  findSizeProblem(rollout: Rollout, holder: LockHolder): string | null;
   /** Marks this Deployment as part of the release whose lock is that of `owner`. This run must hold both locks. */
   saveReservation(owner: string, signal: AbortSignal): Promise<StateWriteResult>;
   /** Opens the store of another Deployment in the same namespace. */

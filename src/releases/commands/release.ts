@@ -39,6 +39,7 @@ import { type ReleaseInput, toPreflightInput } from './release-input.ts';
 import { checkReleaseGetsAnalysis } from './require-analysis.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
 import { prepareBypassNotice, rejectIfUnreachable } from './running-version.ts';
+import { checkStateFits } from './state-size.ts';
 import { areRelatedRolloutsUnchanged, backOffAfterLockCollision, type Turn, waitForRelatedRollouts } from './turns.ts';
 import { findVerdictWithoutCanary } from './until-verdict.ts';
 import {
@@ -102,7 +103,8 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   // result. Starting over waits for that run, or reports it as the real cause.
   const mayBeSkewed = preflight.kind !== 'ready' && preflight.kind !== 'first';
   if (mayBeSkewed && (await hasAnotherRolloutStarted(input))) return attemptRelease(input);
-  const errors = await checkReleaseGetsAnalysis(input, namespace, preflight);
+  const errors = [...(await checkReleaseGetsAnalysis(input, namespace, preflight))];
+  if (preflight.kind === 'ready') errors.push(...checkStateFits(input, preflight));
   if (hasErrors(errors)) return toJobResult(rejectWithFindings(errors, subject));
   const withBypass = await prepareBypassNotice(input, namespace, preflight);
 

@@ -216,6 +216,10 @@ export const WORKLOAD_CATALOG = {
     'policy-mismatch',
     'The policies copied for the canary do not fit in the saved state. Copy fewer kinds.',
   ),
+  'state-too-large': defineErrorRule(
+    'invalid-config',
+    "The plan does not fit in the rollout's ConfigMap. Release fewer Deployments or objects in one step, or move large values from the pod template into a ConfigMap.",
+  ),
   'pdb-blocks-eviction': defineWarningRule(
     'policy-mismatch',
     "The canary's PodDisruptionBudget allows no eviction. Node drains wait until the rollout ends.",

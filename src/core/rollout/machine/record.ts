@@ -84,16 +84,7 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
         effects: { savedRevision: Math.max(rollout.effects.savedRevision, event.revision), savedAt: event.now },
       });
     case 'save-failed':
-      return updateRollout(rollout, {
-        effects: { savedAt: event.now },
-        stage: {
-          ...rollout.stage,
-          problem: `could not save the rollout state: ${event.reason}`,
-          problemCode: event.code ?? null,
-          // A failed save must not delay the rollback's write.
-          retryAt: hasStageFlag(rollout.stage, 'rollsBackTraffic') ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,
-        },
-      });
+      return effect.kind === 'save' ? recordFailedSave(rollout, effect.revision, event) : rollout;
     case 'sampled':
       if (listBypassMetrics(rollout).length > 0) return recordBypassTraffic(rollout, event.samples, event.now);
       if (effect.kind !== 'query') return rollout;
@@ -117,6 +108,22 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
     case 'woke':
       return rollout;
   }
+};
+
+const recordFailedSave = (
+  rollout: Rollout,
+  revision: number,
+  { now, reason, code, isPermanent }: Extract<RolloutEvent, { kind: 'save-failed' }>,
+): Rollout => {
+  const { stage, effects } = rollout;
+  // A rollout that has changed since may be smaller, as after the start of its rollback.
+  let retryAt = isPermanent && revision === effects.revision ? RETRY_NEVER : now + SAVE_RETRY_MS;
+  // A failed save must not delay the rollback's write.
+  if (hasStageFlag(stage, 'rollsBackTraffic')) retryAt = stage.retryAt;
+  return updateRollout(rollout, {
+    effects: { savedAt: now },
+    stage: { ...stage, problem: `could not save the rollout state: ${reason}`, problemCode: code ?? null, retryAt },
+  });
 };
 
 const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms): Rollout => {

@@ -139,6 +139,7 @@ const executeSaveEffect = async (
     now,
     reason: saved.problem.message,
     ...(saved.problem.kind === 'unauthorised' && { code: 'cluster-unreachable' }),
+    ...(saved.isTooLarge && { code: 'invalid-config', isPermanent: true }),
     ...pickCredentialError(saved.problem),
   };
 };

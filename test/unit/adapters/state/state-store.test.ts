@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { MAX_STATE_BYTES } from '../../../../src/adapters/state/saved-rollout.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { Cluster } from '../../../../src/base/ports/cluster.ts';
@@ -93,11 +94,11 @@ describe('the saved state', () => {
     const before = cluster.writes.length;
 
     const saved = await first.save(
-      { ...buildTestRollout(), plan: buildTestPlan({ originalRoutes: 'x'.repeat(600_000) }) },
+      { ...buildTestRollout(), plan: buildTestPlan({ originalRoutes: 'x'.repeat(MAX_STATE_BYTES) }) },
       signal,
     );
 
-    expect(saved).toMatchObject({ kind: 'failed', problem: { kind: 'invalid' } });
+    expect(saved).toMatchObject({ kind: 'failed', problem: { kind: 'invalid' }, isTooLarge: true });
     expect(cluster.writes.length).toBe(before);
   });
 

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import {
   describeRolloutPosition,
   deserialiseRollout,
-  MAX_STATE_BYTES,
   serialiseRollout,
 } from '../../../../../src/adapters/state/saved-rollout.ts';
 import { RETRY_NEVER, type Rollout } from '../../../../../src/base/model/rollout.ts';
@@ -10,13 +9,7 @@ import type { Target } from '../../../../../src/base/model/target.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
 import { chooseCaseCount } from '../../../../case-sampling.ts';
-import {
-  buildErrorStepMetric,
-  buildStepRecord,
-  buildTestObservation,
-  buildTestPlan,
-  buildTestRollout,
-} from '../../../../fakes/rollout.ts';
+import { buildStepRecord, buildTestObservation, buildTestPlan, buildTestRollout } from '../../../../fakes/rollout.ts';
 import { CHECKOUT_STATE_BOUNDS, roundTripRollout, SAVED_STATE_HOLDER } from '../store-fixture.ts';
 
 const buildRecordedPause = (
@@ -169,30 +162,6 @@ describe('serialisation of a rollout', () => {
     );
 
     expect(restored.record.warnings[0]).toHaveLength(4000);
-  });
-
-  test('drops the metrics of the oldest steps so that the state fits its size limit', () => {
-    const explanation = 'because '.repeat(400);
-    const metrics = Array.from({ length: 20 }, () => buildErrorStepMetric([1, 1000], [8, 9000], { explanation }));
-    const steps = Array.from({ length: 12 }, (_, index) => buildStepRecord((index + 1) * 100, '10:02:10', { metrics }));
-    const plan = buildTestPlan({
-      steps: steps.map(({ weight }) => ({
-        configuredWeight: weight,
-        weight,
-        intervalMs: 1,
-        canaryReplicas: 1,
-        needsApproval: false,
-      })),
-    });
-
-    const state = serialiseRollout(buildTestRollout({ plan, record: { steps } }), SAVED_STATE_HOLDER);
-    const restored = roundTripRollout(buildTestRollout({ plan, record: { steps } }));
-
-    expect(Buffer.byteLength(state)).toBeLessThanOrEqual(MAX_STATE_BYTES);
-    expect(restored.record.steps.map((step) => step.metrics.length)).toEqual([
-      0, 0, 0, 0, 0, 0, 20, 20, 20, 20, 20, 20,
-    ]);
-    expect(restored.record.steps.map(({ weight }) => weight)).toEqual(steps.map(({ weight }) => weight));
   });
 
   test('rejects a saved state that is nested deeply enough to exhaust the parser', () => {

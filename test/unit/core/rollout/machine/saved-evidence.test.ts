@@ -5,7 +5,6 @@ import {
   serialiseRollout,
 } from '../../../../../src/adapters/state/saved-rollout.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
-import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
 import { NO_PENDING_SHARE } from '../../../../../src/core/analysis/counting/metric-state.ts';
 import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';
@@ -100,19 +99,6 @@ describe('evidence in the saved state', () => {
     expect(reopened.stage.name).toBe('scale');
     expect(getFirstMetricEvidence(after).subject).toEqual({ requests: 100 + 30 + 160, failures: 2 + 0 + 88 });
     expect(getFirstMetricState(after).verdict.kind).toBe('failed');
-  });
-
-  test('drops the counts by route from the saved state if they would not fit', () => {
-    const before = buildRolloutWithEvidence();
-    const counts = Object.fromEntries(
-      Array.from({ length: 6_000 }, (_, index) => [`requests /${'x'.repeat(90)}${index}`, 1]),
-    );
-    const large = updateRollout(before, {
-      analysis: { metrics: [{ ...getFirstMetricState(before), counts: { canary: counts, stable: {} } }] },
-    });
-
-    expect(getFirstMetricState(roundTripRollout(large)).counts).toBeUndefined();
-    expect(getFirstMetricEvidence(roundTripRollout(large))).toEqual(getFirstMetricEvidence(before));
   });
 
   test('saves a dry run’s would-be rollback', () => {

@@ -134,6 +134,7 @@ export const createMockStateStore = (change: Partial<StateStore> = {}): StateSto
   renew: async () => ({ kind: 'saved' }),
   heldUntil: () => Number.POSITIVE_INFINITY,
   save: async () => ({ kind: 'saved' }),
+  findSizeProblem: () => null,
   saveReservation: async () => ({ kind: 'saved' }),
   openOther: () => createMockStateStore(),
   release: async () => ({ kind: 'saved' }),
