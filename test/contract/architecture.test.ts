@@ -1,4 +1,5 @@
-import { posix } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
   listImportSpecifiers,
@@ -129,6 +130,7 @@ const getLayerFolder = (file: string): string =>
     .find((folder) => file.startsWith(`src/${folder}/`)) ?? '';
 const getGroup = (file: string): string => file.split('/')[1] ?? '';
 const getLayerIndex = (folder: string): number => LAYERS.findIndex((layer) => layer.includes(folder));
+const isCommitHash = (name: string): boolean => /^[0-9a-f]{7,}$/.test(name);
 const isRelative = (specifier: string): boolean => specifier.startsWith('.');
 const resolveImport = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier);
 const getPackageName = (specifier: string): string =>
@@ -360,6 +362,63 @@ describe('imports', () => {
       expect(violations).toEqual([]);
     },
   );
+});
+
+describe('what earlier versions stored', () => {
+  const UPGRADE_FOLDER = 'src/base/stored/upgrade/';
+  const signs: readonly (readonly [what: string, pattern: RegExp, example: string])[] = [
+    [
+      'an earlier version of the action',
+      /\b(?:earl(?:y|ier)|older|previous|released) (?:version|release)s? of (?:the|this) action\b|\breleased versions\b/i,
+      'Unset if an earlier version of the action saved it.',
+    ],
+    [
+      'one of its version numbers',
+      /\bversions? (?:0\.1|1\.[012])\.0\b|\bstate versions? [123]\b/i,
+      'Version 1.0.0 saved none.',
+    ],
+    [
+      'a commit that has fixtures',
+      new RegExp(
+        `\\b(?:${readdirSync(join(import.meta.dirname, '../released'))
+          .filter(isCommitHash)
+          .join('|')})`,
+      ),
+      'as bbafa646 did',
+    ],
+    [
+      'a name that only earlier versions stored',
+      /\b(?:rung|clumps|conduct|keyOwner|previous-encrypted|rollback-key|yield-traffic)\b/,
+      'plan.conduct',
+    ],
+    ['a comparison with a version of the state', /schemaVersion'?\]? [<>!=]=* \d/, "state['schemaVersion'] === 1"],
+  ];
+  /** Joins the lines of each comment, so that a phrase is found across a line break. */
+  const readUnwrapped = (file: string): string => readRepositoryFile(file).replace(/\s*\n\s*(?:\*|\/\/) /g, ' ');
+
+  test.each(signs)('no file outside the upgrade folder has %s', (_, pattern, example) => {
+    expect(pattern.test(example)).toBe(true);
+    expect(sources.filter((file) => !file.startsWith(UPGRADE_FOLDER) && pattern.test(readUnwrapped(file)))).toEqual([]);
+  });
+
+  test('no schema of the model fills in a missing value', () => {
+    const fillsIn = (file: string): boolean => /\.(?:default|prefault|catch)\(/.test(readRepositoryFile(file));
+
+    expect(listRepositoryFiles('src/base/model/*.ts').filter(fillsIn)).toEqual([]);
+  });
+
+  test('the steps of the upgrade do not depend on the model, and only `state.ts` runs them', () => {
+    const stateFile = `${UPGRADE_FOLDER}state.ts`;
+    const reached = new Set([stateFile]);
+    for (const file of reached) for (const target of importsByFile.get(file) ?? []) reached.add(target);
+    const isStep = (file: string): boolean =>
+      file !== stateFile && file.startsWith(UPGRADE_FOLDER) && reached.has(file);
+
+    expect(
+      [...reached].filter((file) => !file.startsWith(UPGRADE_FOLDER) && !file.startsWith('src/base/util/')),
+    ).toEqual([]);
+    expect(listImportsWhere((file, target) => !file.startsWith(UPGRADE_FOLDER) && isStep(target))).toEqual([]);
+  });
 });
 
 describe('purity', () => {
