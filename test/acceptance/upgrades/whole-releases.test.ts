@@ -1,10 +1,13 @@
 // Tests the current version against the cluster state that whole releases by released versions left behind.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readReleasedSnapshot, restoreReleasedSnapshot } from '../../released/snapshot.ts';
 import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
 import { installApplication, MAIL_KEY, type ReleaseMethod, type WholeApp } from '../../sandbox/released-app.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
-import { GROUP_SERVICES } from '../harness/group-shop.ts';
+import { buildGroupRelease, GROUP_SERVICES } from '../harness/group-shop.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
 import { GOOD_IMAGE, inShop, openShop, type Shop } from '../harness/shop.ts';
 import {
@@ -58,6 +61,15 @@ test.each(VERSIONS)('resumes, promotes and rolls back an `apply` release that ve
     expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
   }).finally(app.close);
 });
+
+test.each(VERSIONS)('aborts an `apply` release that version %s paused', (version) =>
+  inRestoredShop(version, 'apply-paused-at-20', async (shop) => {
+    await shop.ready('shop', 'checkout-canary');
+
+    expectStatus(await shop.release({ command: 'abort', image: '' }), 'aborted', 'aborted-by-user', 1);
+    expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
+  }),
+);
 
 test.each(VERSIONS)('rolls back a `followers` release of version %s', (version) =>
   inRestoredShop(version, 'followers-promoted', async (shop) => {
@@ -132,6 +144,24 @@ test.each(VERSIONS_SINCE_1_0)('aborts a rollout of several services that version
     expectStatus(await shop.release({ ...GROUP, command: 'abort' }), 'aborted', 'aborted-by-user', 1);
     expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
     expectWholeReleaseCleanedUp(shop, []);
+  }),
+);
+
+test.each(VERSIONS_SINCE_1_0)('resumes, promotes and rolls back several services that version %s paused', (version) =>
+  inRestoredShop(version, 'group-paused-at-20', async (shop) => {
+    await shop.ready('shop', 'web-canary');
+    const workspace = mkdtempSync(join(tmpdir(), 'canary-rollout-upgrade-'));
+    const files = { apiVersion: 'v1', kind: 'List', items: buildGroupRelease('2') };
+    writeFileSync(join(workspace, '1.json'), JSON.stringify(files));
+
+    const resumed = await shop
+      .release({ ...GROUP, command: 'resume', apply: '1.json' }, { workspace })
+      .finally(() => rmSync(workspace, { recursive: true, force: true }));
+
+    expectStatus(resumed, 'promoted', 'completed', 0);
+    expect(readGroupVersions(shop)).toEqual(['2', '2', '2', '2', '2']);
+    expectStatus(await shop.release({ ...ROLLBACK, ...GROUP }), 'promoted', 'completed', 0);
+    expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
   }),
 );
 
