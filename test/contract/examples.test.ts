@@ -80,8 +80,9 @@ const listConfigErrors = (inputs: Readonly<Record<string, string>>, file: string
 };
 
 const isConfigFile = ({ document }: YamlExample): boolean => 'deployment' in asYamlMap(document);
-const hasEnvironments = ({ document }: YamlExample): boolean => 'environments' in asYamlMap(document);
-const configFiles = documentedExamples.filter((example) => isConfigFile(example) && !hasEnvironments(example));
+const hasOverrides = ({ document }: YamlExample): boolean =>
+  ['environments', 'services'].some((key) => key in asYamlMap(document));
+const configFiles = documentedExamples.filter((example) => isConfigFile(example) && !hasOverrides(example));
 const actionSteps = [...repositoryWorkflows, ...documentedExamples]
   .flatMap(listWorkflowUses)
   .filter((use) => isCanaryRolloutAction(use.uses));
@@ -127,8 +128,8 @@ describe('configuration examples in the documentation', () => {
     },
   );
 
-  test.each(documentedExamples.filter(hasEnvironments))(
-    'accepts the config file with environments in $where',
+  test.each(documentedExamples.filter(hasOverrides))(
+    'accepts the config file with `environments` or `services` in $where',
     ({ text, document }) => {
       const [deployment = ''] = Object.keys(asYamlMap(asYamlMap(document)['services']));
 
