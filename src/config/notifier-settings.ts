@@ -5,18 +5,10 @@ import { getInputDefinition, type InputName } from './inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/notifier-inputs.ts';
 import { type Header, readHeadersInput } from './providers/prometheus-headers.ts';
 import { type ConfigReader, getScalarInput } from './reader/fields.ts';
-import { stripSurroundingQuotes } from './text/quotes.ts';
 import type { SourcePosition } from './text/tree.ts';
 
-/**
- * Parses a list of Slack mentions. It also accepts Slack's own syntax, such as `@here`, `<@U123>` and
- * `<!subteam^S123>`.
- */
 const parseSlackMentions = (text: string): string | null => {
-  const mentions = text
-    .split(/[\s,]+/)
-    .filter((mention) => mention !== '')
-    .map((mention) => mention.replace(/^<?[@!]?(?:subteam\^)?|>$/g, ''));
+  const mentions = text.split(/[\s,]+/).filter((mention) => mention !== '');
   return mentions.length > 0 && mentions.every((mention) => /^(?:here|channel|[UWS][A-Z\d]{6,20})$/.test(mention))
     ? mentions.join(' ')
     : null;
@@ -37,19 +29,16 @@ const NOTIFIER_VALUE_PARSERS: Readonly<
     'Expected one full URL on a single line, starting with `https://` and reachable from the runner',
   ],
   token: [
-    (text) => (/^[!-~]+$/.test(text) ? text : null),
-    'The token contains spaces, line breaks or non-ASCII characters. Store only the token in the secret',
+    (text) => (/^(?!["'`])[!-~]+$/.test(text) ? text : null),
+    'The token contains quotes, spaces, line breaks or non-ASCII characters. Store only the token in the secret',
   ],
   channel: [
-    (text) =>
-      /^https:\/\/\S+\/([CG][A-Z\d]{6,20})\/?$/.exec(text)?.[1] ??
-      /^#?[\p{L}\p{M}\p{N}_.-]{1,80}$/u.exec(text)?.[0] ??
-      null,
+    (text) => (/^#?[\p{L}\p{M}\p{N}_.-]{1,80}$/u.test(text) ? text : null),
     'Expected one channel name or ID, such as `C0123456789`',
   ],
   people: [
     parseSlackMentions,
-    'Slack mentions need IDs instead of names. Use `here`, `channel`, member IDs (`U…`) or group IDs (`S…`)',
+    'Slack mentions need IDs instead of names, without `@` or brackets. Use `here`, `channel`, member IDs (`U…`) or group IDs (`S…`)',
   ],
 };
 
@@ -82,7 +71,7 @@ const readNotifierValue = (
   place: SourcePosition,
 ): string | null => {
   if (valueKind === 'headers') return null;
-  const text = stripSurroundingQuotes(rawText.trim()).replace(/^bearer\s+/i, '');
+  const text = rawText.trim();
   const [parseValue, formatHint] = NOTIFIER_VALUE_PARSERS[valueKind];
   const knownMistake = commonMistakes.find(([pattern]) => pattern.test(text))?.[1];
   const value = knownMistake === undefined ? parseValue(text) : null;

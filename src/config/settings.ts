@@ -2,7 +2,7 @@ import { CLUSTER_NAME_RULE, isClusterName } from '../base/model/cluster-name.ts'
 import type { NotifierSettings } from '../base/model/notification.ts';
 import { type FleetSettings, readEnvironmentAndMultiClusterInputs } from './fleet/settings.ts';
 import { readNotifierSettings } from './notifier-settings.ts';
-import { warnOfSuspectUrlsAndHeaders } from './providers/providers.ts';
+import { warnOfSuspectHeaders } from './providers/providers.ts';
 import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from './reader/fields.ts';
 import { withDefaultRule } from './text/reporter.ts';
 import { quoteUserValue } from './text/words.ts';
@@ -31,7 +31,7 @@ export interface Settings extends FleetSettings {
 export type AutoSwitch = 'auto' | 'true' | 'false';
 
 export const readRunSettings = (reader: ConfigReader): Settings => {
-  warnOfSuspectUrlsAndHeaders(reader);
+  warnOfSuspectHeaders(reader);
   const clusterName = readClusterName(reader);
   return {
     kubeconfig: readTextInput(reader, 'kubeconfig'),

@@ -3,7 +3,6 @@ import { getAwsEndpointDomains } from '../../base/util/aws-partitions.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { isCredentialName } from '../text/credentials.ts';
-import { stripSurroundingQuotes } from '../text/quotes.ts';
 import type { ReportError } from '../text/reporter.ts';
 import { type ScalarTree, splitIntoLines, type TextPart } from '../text/tree.ts';
 import { formatBacktickList, suggestClosestName } from '../text/words.ts';
@@ -123,33 +122,14 @@ const SETTING_FORMATS_BY_CLOUD: Readonly<Record<Cloud, Readonly<Record<string, S
   },
 };
 
-const CLOUD_BY_ALIAS: ReadonlyMap<string, Cloud> = new Map([
-  ['aws', 'aws'],
-  ['amazon', 'aws'],
-  ['sigv4', 'aws'],
-  ['google', 'google'],
-  ['gcp', 'google'],
-  ['azure', 'azure'],
-]);
+const CLOUDS: readonly Cloud[] = ['aws', 'google', 'azure'];
 
-/** Maps the input names of the cloud providers' own login actions to the setting names used here. */
-const SETTING_ALIASES: ReadonlyMap<string, string> = new Map([
-  ['role-to-assume', 'role'],
-  ['role-arn', 'role'],
-  ['aws-region', 'region'],
-  ['workload-identity-provider', 'provider'],
-]);
-
-/**
- * Splits a login input into words. `name: value`, as copied from a cloud's login action, is normalised to `name=value`.
- */
+/** Splits a login input into words. A setting is written as `name=value` or `name: value`, and becomes the former. */
 const tokeniseLoginInput = (tree: ScalarTree): readonly TextPart[] =>
   splitIntoLines(tree).flatMap(({ text, place }) =>
     text
-      .replace(/^(aws|google|azure):(?=\s|$)/i, '$1')
-      .replace(/(?<!\S)([\w-]+)(?::(?: +|$)| = )(\S*)/g, '$1=$2')
-      .split(/,?\s+|,$/)
-      .filter((word) => word !== '')
+      .replace(/(?<!\S)([\w-]+):(?: +|$)/g, '$1=')
+      .split(/\s+/)
       .map((word) => ({ text: word, place })),
   );
 
@@ -158,6 +138,8 @@ const findAuthSettingProblem = (cloud: Cloud, name: string, value: string): stri
   const format = validNames.includes(name) ? SETTING_FORMATS_BY_CLOUD[cloud][name] : undefined;
   if (format !== undefined && value === '')
     return `\`${name}\` is empty. Check that its secret or variable is available to this run`;
+  if (format !== undefined && /^["']|,$/.test(value))
+    return `\`${name}\` has quotes or a comma. Write \`NAME=VALUE\`, with a space between settings`;
   if (format !== undefined) return format.isValid(value) ? null : `\`${name}\` must be ${format.expectedFormat}`;
   if (isCredentialName(name))
     return 'This input names an identity and must not contain keys. Pass keys as environment variables';
@@ -166,35 +148,20 @@ const findAuthSettingProblem = (cloud: Cloud, name: string, value: string): stri
     : `Unknown setting for \`${cloud}\`${suggestClosestName(name, validNames)}`;
 };
 
-/**
- * Parses a login input such as `aws role=…`. `impliedCloud` is used if the input does not start with a cloud name.
- * Reports every error, and returns null if there is any.
- */
-const parseCloudAuthSettings = (
-  tree: ScalarTree,
-  impliedCloud: Cloud | null,
-  report: ReportError,
-): CloudAuthSettings | null => {
-  const words = tokeniseLoginInput(tree);
-  const firstWord = words[0]?.text.toLowerCase() ?? '';
-  const cloud = CLOUD_BY_ALIAS.get(firstWord) ?? (firstWord.includes('=') ? impliedCloud : null);
-  if (cloud === null) {
-    report(
-      tree.place,
-      `The value must start with a cloud provider${suggestClosestName(firstWord, Object.keys(SETTING_FORMATS_BY_CLOUD))}`,
-    );
+/** Parses a login input such as `aws role=…`. Reports every error, and returns null if there is any. */
+const parseCloudAuthSettings = (tree: ScalarTree, report: ReportError): CloudAuthSettings | null => {
+  const [firstWord, ...settings] = tokeniseLoginInput(tree);
+  const cloud = CLOUDS.find((name) => name === firstWord?.text);
+  if (cloud === undefined) {
+    const advice = suggestClosestName(firstWord?.text ?? '', CLOUDS);
+    report(tree.place, `The value must start with a cloud provider, as in \`aws role=ARN\`${advice}`);
     return null;
   }
-  const settings = words.slice(CLOUD_BY_ALIAS.has(firstWord) ? 1 : 0);
   const values = new Map<string, string>();
   for (const { text, place } of settings) {
-    const [, rawName = '', value = ''] = /^([\w-]+)=(.*)$/.exec(text) ?? [];
-    const normalisedName = rawName.toLowerCase().replaceAll('_', '-');
-    const name = SETTING_ALIASES.get(normalisedName) ?? normalisedName;
-    const error = values.has(name)
-      ? `\`${name}\` is set twice`
-      : findAuthSettingProblem(cloud, name, stripSurroundingQuotes(value));
-    if (error === null) values.set(name, stripSurroundingQuotes(value));
+    const [, name = '', value = ''] = /^([\w-]+)=(.*)$/.exec(text) ?? [];
+    const error = values.has(name) ? `\`${name}\` is set twice` : findAuthSettingProblem(cloud, name, value);
+    if (error === null) values.set(name, value);
     else report(place, error);
   }
   return values.size === settings.length ? { cloud, values } : null;
@@ -228,7 +195,7 @@ export const readCloudAuth = (reader: ConfigReader, name: InputName, target: Aut
   const host = detectCloudFromHost(new URL(target.url));
   let authSettings: CloudAuthSettings | null;
   if (tree === null) authSettings = resolveDefaultCloudAuth(reader, name, target, host);
-  else authSettings = parseCloudAuthSettings(tree, target.cloud ?? host?.cloud ?? null, reader.report);
+  else authSettings = parseCloudAuthSettings(tree, reader.report);
   if (authSettings === null) return null;
   const problems = [
     ...listCloudAuthEndpointProblems(reader, authSettings, target, host),

@@ -4,20 +4,14 @@ import { buildWholeInputPosition } from '../../base/findings/position.ts';
 import { isEndpointMetric } from '../endpoints/metric.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
-import { type ConfigReader, getScalarInput, readTextInput } from '../reader/fields.ts';
+import { type ConfigReader, getScalarInput } from '../reader/fields.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { formatBacktickList } from '../text/words.ts';
-import { isScrapeOff, SCRAPE_OFF } from './scrape.ts';
+import { SCRAPE_OFF } from './scrape.ts';
 
 const SCRAPE_INPUTS: readonly InputName[] = ['scrape', 'scrape-router'];
 
-/**
- * Returns true if a metrics source input, such as `prometheus` or `scrape`, is set to anything other than exactly
- * `off`, even a malformed value.
- *
- * `scrape: false` counts as enabled, although it scrapes nothing. This keeps it valid for releases whose metrics
- * tolerate missing data.
- */
+/** Returns true if an input such as `prometheus` or `scrape` is set to anything but `off`, even a malformed value. */
 const isSourceEnabled = (reader: ConfigReader, name: InputName): boolean =>
   reader.getInput(name) !== null && getScalarInput(reader, name)?.text.trim() !== SCRAPE_OFF;
 
@@ -99,9 +93,7 @@ const rejectQueriesWithoutPrometheus = (reader: ConfigReader): void => {
 export const warnOfUnusedScraping = (reader: ConfigReader, metrics: ParsedInputs['metrics']): void => {
   if (metrics === null || metrics.some(({ kind, provider }) => kind !== 'measured' && provider === undefined)) return;
   if (reader.getInput('metrics') === null && reader.isPossiblyUnread('metrics')) return;
-  const unusedInputs = SCRAPE_INPUTS.filter(
-    (name) => isSourceEnabled(reader, name) && !isScrapeOff(readTextInput(reader, name) ?? ''),
-  );
+  const unusedInputs = SCRAPE_INPUTS.filter((name) => isSourceEnabled(reader, name));
   if (unusedInputs.length === 0) return;
   reader.warn(
     'scrape-unused',

@@ -7,150 +7,8 @@ import type { ScalarTree } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 import type { Header } from './prometheus-headers.ts';
 
-/**
- * Matches a Service's DNS name, such as `prometheus.monitoring.svc`, as Helm charts print it. If it has no port, port
- * 80 is assumed.
- */
-const SERVICE_DNS_NAME = /^([a-z0-9-]+\.[a-z0-9-]+\.svc(?:\.[a-z0-9.-]+)?)(:\d+)?(\/[^?#@]*)?$/;
-/** Matches a Service written as `monitoring/prometheus:9090`, with an optional `svc://` prefix. */
-const NAMESPACE_AND_NAME = /^(?:svc:\/\/)?([a-z0-9-]+\/[a-z0-9-]+:\w+(?:\/[^?#@]*)?)$/;
-/**
- * Matches `host:port` without a scheme, as curl accepts it. A host without dots, other than localhost, does not match:
- * it is an in-cluster Service whose namespace is unknown.
- */
-const HOST_AND_PORT = /^(?:localhost|[a-z0-9-]+(?:\.[a-z0-9-]+)+):\d+(?:\/[^?#@]*)?$/i;
-
-/**
- * Adds a scheme to a URL that has none, if its form shows which scheme is meant. Any other text is returned unchanged.
- */
-const addMissingScheme = (text: string): string => {
-  const [, name, port = ':80', path = ''] = SERVICE_DNS_NAME.exec(text) ?? [];
-  if (name !== undefined) return `service://${name}${port}${path}`;
-  const servicePath = NAMESPACE_AND_NAME.exec(text)?.[1];
-  if (servicePath !== undefined) return `service://${servicePath}`;
-  if (!HOST_AND_PORT.test(text)) return text;
-  return /:443(?:\/|$)/.test(text) ? `https://${text}` : `http://${text}`;
-};
-
-/** Matches a Prometheus UI link copied from a browser: `/graph?g0.expr=…`, or `/query?g0.expr=…` in Prometheus 3. */
-const QUERY_UI_PAGE = /\/(?:graph|query)\?g0\./;
-/**
- * Matches the URL paths of UI pages in Prometheus, Thanos and VictoriaMetrics, and of Prometheus's health endpoints. A
- * matching path is removed from the user's URL, because it is not the server's path prefix.
- */
-const UI_PAGE_PATH =
-  /\/(?:graph|alerts|rules|targets|service-discovery|tsdb-status|stores|vmui|federate|-\/(?:ready|healthy))$/;
-/**
- * Matches the Prometheus API endpoints for queries, remote read and remote write, including Amazon Managed Prometheus's
- * write path.
- */
-const API_PATH =
-  /\/api\/v1(?:\/(?:query|query_range|query_exemplars|series|labels|label\/[^/]+\/values|metadata|targets|rules|alerts|write|remote_write|read))?$/;
-/**
- * These URL parameters belong to a single Prometheus query, and must not be sent with every query:
- * https://prometheus.io/docs/prometheus/latest/querying/api/
- */
-const PER_QUERY_PARAMETERS = ['query', 'time', 'start', 'end', 'step', 'match[]'];
-
-/**
- * Maps the remote write paths of Mimir and Grafana Cloud to their query paths. See
- * https://grafana.com/docs/mimir/latest/references/http-api/ and
- * https://grafana.com/docs/grafana-cloud/send-data/metrics/metrics-influxdb/push-from-telegraf/
- */
-const QUERY_PATH_BY_WRITE_PATH: readonly (readonly [writePath: RegExp, queryPath: string])[] = [
-  [/\/api\/prom\/push$/, '/api/prom'],
-  [/\/api\/v1\/push$/, '/prometheus'],
-];
-
-/** Reduces a Prometheus UI or API URL to the server's base URL, without a trailing slash. */
-const toPrometheusBaseUrl = ({ origin, pathname, search }: URL): string => {
-  const path = pathname.replace(/\/+$/, '');
-  if (QUERY_UI_PAGE.test(`${path}${search}`)) return `${origin}${path.replace(/\/(?:graph|query)$/, '')}`;
-  const writePathMapping = QUERY_PATH_BY_WRITE_PATH.find(([pattern]) => pattern.test(path));
-  const [suffix, replacement] = writePathMapping ?? [API_PATH.test(path) ? API_PATH : UI_PAGE_PATH, ''];
-  const base = path.replace(suffix, replacement);
-  return `${origin}${base}${base === path ? search : removePerQueryParameters(search)}`;
-};
-
-/**
- * Returns true for a link to a web UI page. Such a link may keep UI state in its `#` fragment, which is never sent to
- * the server: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/5203
- */
-const isUiPageUrl = ({ pathname, search, hash }: URL): boolean =>
-  hash.startsWith('#/') ||
-  UI_PAGE_PATH.test(pathname.replace(/\/+$/, '')) ||
-  QUERY_UI_PAGE.test(`${pathname}${search}`);
-
-/**
- * Removes single-query parameters, such as `query` and `time`, from a query string. If it has none, it is returned
- * exactly as written.
- */
-const removePerQueryParameters = (search: string): string => {
-  const parameters = new URLSearchParams(search);
-  if (!PER_QUERY_PARAMETERS.some((name) => parameters.has(name))) return search;
-  for (const name of PER_QUERY_PARAMETERS) parameters.delete(name);
-  return parameters.size === 0 ? '' : `?${parameters}`;
-};
-
-const GRAFANA_PAGE_PATH = /\/(?:(?:connections\/)?datasources\/edit\/[\w-]+|d\/[\w-]+(?:\/[^/]*)?|explore)\/?$/;
-
-/**
- * The advice recommends Grafana's data source proxy, which is documented at
- * https://grafana.com/docs/grafana/latest/developers/http_api/data_source/
- */
-const GRAFANA_ADVICE =
-  "This looks like a Grafana page. Use the data source's URL, or `https://GRAFANA/api/datasources/proxy/uid/UID` with a service account token in the headers";
-
-const findUrlSchemeWarning = (rawUrl: string): string | null => {
-  const [, name, port] = SERVICE_DNS_NAME.exec(rawUrl) ?? [];
-  if (name !== undefined && port === undefined)
-    return 'The URL has no port, so port 80 is used. Use `service://NAMESPACE/NAME:PORT`';
-  const assumesHttp =
-    name === undefined && addMissingScheme(rawUrl).startsWith('http://') && addMissingScheme(rawUrl) !== rawUrl;
-  return assumesHttp ? 'The URL has no scheme, so `http://` is used. Add `http://` or `https://`' : null;
-};
-
-/**
- * Returns a warning if the path of a Prometheus URL looks like a UI page or a remote write endpoint. The path is then
- * removed or rewritten, which is wrong if it is really the server's path prefix. Query paths under `/api/v1` are
- * unambiguous and get no warning.
- */
-const findUrlPathWarning = ({ pathname, search }: URL): string | null => {
-  const path = pathname.replace(/\/+$/, '');
-  if (GRAFANA_PAGE_PATH.test(path)) return GRAFANA_ADVICE;
-  if (QUERY_UI_PAGE.test(`${path}${search}`)) return null;
-  const [writePath, queryPath] = QUERY_PATH_BY_WRITE_PATH.find(([pattern]) => pattern.test(path)) ?? [];
-  if (writePath !== undefined)
-    return `The URL is a remote write endpoint, so \`${queryPath}\` is queried instead. Use that path`;
-  const page = API_PATH.test(path) ? undefined : UI_PAGE_PATH.exec(path)?.[0];
-  return page === undefined
-    ? null
-    : `\`${page}\` looks like a UI page and was removed from the URL. Remove it, or append \`/api/v1\` if it is a path prefix`;
-};
-
-/**
- * Lists warnings about the parts of a metrics provider's URL that were inferred or removed. The URL is not quoted,
- * because it may hold a password.
- */
-export const listProviderUrlWarnings = (text: string): readonly string[] => {
-  const url = URL.parse(addMissingScheme(text.trim()));
-  const pathHint = url?.protocol.startsWith('http') === true ? findUrlPathWarning(url) : null;
-  return [findUrlSchemeWarning(text.trim()), pathHint].filter((warning) => warning !== null);
-};
-
-/**
- * Guesses the intended scheme for a misspelt one, or the full URL for an address without a scheme. Returns null if
- * there is no likely guess.
- */
-const guessIntendedUrl = (text: string): string | null => {
-  const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
-  if (scheme !== undefined) {
-    const closestScheme = findClosestName(scheme, ['http', 'https', 'service']);
-    return closestScheme === null || closestScheme === scheme ? null : `${closestScheme}://`;
-  }
-  if (/^[a-z0-9-]+:\d+$/.test(text)) return `service://NAMESPACE/${text}`;
-  return /^[a-z0-9-]+(?:\.[a-z0-9-]+)+(?:\/[\w/-]*)?$/i.test(text) ? `https://${text}` : null;
-};
+/** Queries append this path to the base URL: https://prometheus.io/docs/prometheus/latest/querying/api/ */
+const QUERY_API_PATH = /\/api\/v1\/query(?:_range)?$/;
 
 type ProviderAddress = PrometheusSpec['address'];
 
@@ -180,16 +38,6 @@ const parseServiceProxyPath = (text: string): string | null => {
   return isCanonicalPath ? `${pathname.replace(/\/+$/, '')}${search}` : null;
 };
 
-/**
- * Rewrites a URL with a Service's DNS name, such as `service://prometheus.monitoring:9090`, as
- * `service://NAMESPACE/NAME:PORT`. Any other text is returned unchanged.
- */
-const normaliseServiceUrl = (text: string): string => {
-  const [, name = '', namespace = '', port = '', rest = ''] =
-    /^service:\/\/([^/.:]+)\.([^/.:]+)(?:\.svc[^/:]*)?:(\w+)(\/[^?#]*)?$/i.exec(text) ?? [];
-  return isDnsLabel(name) && isDnsLabel(namespace) ? `service://${namespace}/${name}:${port}${rest}` : text;
-};
-
 const readServiceAddress = (text: string, tree: ScalarTree, report: ReportError): ProviderAddress | null => {
   const [, namespace = '', scheme = '', name = '', port = '', pathAndQuery = ''] = SERVICE_URL.exec(text) ?? [];
   const path = parseServiceProxyPath(pathAndQuery);
@@ -197,7 +45,7 @@ const readServiceAddress = (text: string, tree: ScalarTree, report: ReportError)
     const schemeField = scheme.toLowerCase() === 'https:' ? ({ scheme: 'https' } as const) : {};
     return { kind: 'service', namespace, name, port, ...schemeField, ...(path === '' ? {} : { path }) };
   }
-  const portHint = /^service:\/\/[^/]+\/[^/:]+\/?$/i.test(text) ? 'The port is missing. ' : '';
+  const portHint = /^service:\/\/[^/:]+\/[^/:]+\/?$/i.test(text) ? 'The port is missing. ' : '';
   report(
     tree.place,
     `${quoteUrlIfSafe(text, 'The URL')} is invalid. ${portHint}Use \`service://NAMESPACE/NAME:PORT\`, such as \`service://monitoring/prometheus:9090\``,
@@ -224,8 +72,9 @@ export const hasUrlCredentials = (text: string): boolean => {
 };
 
 const describeInvalidProviderUrl = (text: string, title: string): string => {
-  const suggestedUrl = guessIntendedUrl(text);
-  const suggestion = suggestedUrl === null ? '' : `. Did you mean ${quoteUserValue(suggestedUrl)}?`;
+  const scheme = /^([a-z]+):\/\//i.exec(text)?.[1] ?? '';
+  const closestScheme = findClosestName(scheme, ['http', 'https', 'service']) ?? scheme;
+  const suggestion = closestScheme === scheme ? '' : `. Did you mean \`${closestScheme}://\`?`;
   return `${quoteUrlIfSafe(text, 'The value')} is not a valid ${title} URL. ${URL_FORMAT_HINT}${suggestion}`;
 };
 
@@ -255,9 +104,9 @@ export const readProviderAddress = (
   report: ReportError,
   title = 'Prometheus',
 ): ParsedProviderAddress | null => {
-  const text = addMissingScheme(tree.text.trim());
+  const text = tree.text.trim();
   if (text.toLowerCase().startsWith('service:')) {
-    const address = readServiceAddress(normaliseServiceUrl(text), tree, report);
+    const address = readServiceAddress(text, tree, report);
     return address === null ? null : { address, authorization: null };
   }
   const url = parseHttpUrl(text) ?? parseHttpUrl(withEncodedUserinfo(text));
@@ -270,8 +119,15 @@ export const readProviderAddress = (
     return reject(
       'The URL has an `@` after the host. In a username or password, encode `/`, `?` and `#` as `%2F`, `%3F` and `%23`. In the path, encode `@` as `%40`',
     );
-  if (url.hash !== '' && !isUiPageUrl(url)) return reject(`The ${title} URL must not contain \`#\``);
-  return { address: { kind: 'url', url: toPrometheusBaseUrl(url) }, authorization: buildBasicAuthHeader(url) };
+  if (url.hash !== '')
+    return reject(`The ${title} URL must not contain \`#\`. Use the base URL, not a page of the web UI`);
+  const path = url.pathname.replace(/\/+$/, '');
+  if (QUERY_API_PATH.test(path))
+    return reject(`The ${title} URL is a query endpoint. Use the base URL, which ends before \`/api/v1\``);
+  return {
+    address: { kind: 'url', url: `${url.origin}${path}${url.search}` },
+    authorization: buildBasicAuthHeader(url),
+  };
 };
 
 const buildBasicAuthHeader = (url: URL): Header | null => {

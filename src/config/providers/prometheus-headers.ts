@@ -1,15 +1,16 @@
 import { isCredentialName } from '../text/credentials.ts';
 import type { ReportError } from '../text/reporter.ts';
 import type { Tree } from '../text/tree.ts';
-import { type HeaderLine, parseHeaderLines } from './header-formats.ts';
+import {
+  findHeaderLine,
+  type HeaderLine,
+  isHeaderName,
+  parseHeaderLines,
+  withBasicAuthHeader,
+} from './header-formats.ts';
 
 export type Header = readonly [name: string, value: string];
 
-// An HTTP header name must be a token, as defined in https://www.rfc-editor.org/rfc/rfc9110#name-tokens
-const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
-// Matches a quote or dash at the start of a header line, left over from a pasted format that was not recognised.
-// Without this check, the character would become part of the header name.
-const LEFTOVER_SYNTAX = /^(?:['"`]|-)/;
 // The HTTP client manages these headers itself. A user's value would break requests or allow request smuggling.
 const RESERVED_HEADERS = ['host', 'connection', 'content-length', 'transfer-encoding', 'upgrade', 'te', 'trailer'];
 
@@ -18,6 +19,9 @@ const RESERVED_HEADERS = ['host', 'connection', 'content-length', 'transfer-enco
  * not exist.
  */
 const AUTH_SCHEME_WITHOUT_TOKEN = /^(?:bearer|basic|token)$/i;
+
+/** Matches an `Authorization` value that no server accepts: in quotes, with its scheme twice, or not in base64. */
+const MALFORMED_AUTHORIZATION = /^["']|^bearer\s+bearer\s|^basic\s.*:/i;
 
 /** Matches a header value that is an unexpanded shell variable, as copied from a curl command. */
 const SHELL_VARIABLE = /^(?:\w+ +)?\$(?:[A-Z][A-Z_]+|\{\w+\}|\(.*\))$/;
@@ -28,15 +32,13 @@ const SHELL_VARIABLE = /^(?:\w+ +)?\$(?:[A-Z][A-Z_]+|\{\w+\}|\(.*\))$/;
  */
 export const readHeadersInput = (tree: Tree, report: ReportError): readonly Header[] | null => {
   if (tree.kind !== 'scalar') return [];
-  const lines = parseHeaderLines(tree.text);
+  const lines = withBasicAuthHeader(parseHeaderLines(tree.text));
   const headers: Header[] = [];
   for (const headerLine of lines) {
-    const place = tree.locateOffset(getLineStartOffset(tree.text, headerLine.line));
-    const header = readHeaderLine(headerLine, (message) => report(place, message));
-    if (header === null) continue;
-    const duplicateIndex = headers.findIndex(([name]) => name.toLowerCase() === header[0].toLowerCase());
-    if (duplicateIndex >= 0) report(place, `Line ${headerLine.line} repeats an earlier header`);
-    else headers.push(header);
+    const { name, value, line } = headerLine;
+    const problem = findHeaderProblem(headerLine, lines);
+    if (problem === null) headers.push([name, value]);
+    else report(tree.locateOffset(getLineStartOffset(tree.text, line)), `Line ${line} ${problem}`);
   }
   return headers.length === lines.length ? headers : null;
 };
@@ -57,11 +59,12 @@ const CREDENTIAL_FILE_KEY = /(?:token|password|credentials)[-_]?(?:file|path)$/i
 const SECRET_PLACEHOLDER = /^(?:\w+ +)?(?:\$?\{*\s*secrets\.\w+\s*\}*|\{\{.*\}\}|\*\*\*)$/;
 
 /**
- * Returns a warning if a header value is only a placeholder for a secret. The header is still sent, and the resulting
- * 401 alone would not explain the cause.
+ * Returns a warning if a header value is in quotes, or is only a placeholder for a secret. The header is still sent,
+ * and the resulting 401 alone would not explain the cause.
  */
-const findHeaderPlaceholderProblem = (name: string, value: string): string | null => {
+const findSuspectValueProblem = ({ name, value }: HeaderLine): string | null => {
   const secret = `\`\${{ secrets.NAME }}\``;
+  if (/^(["']).*\1$/.test(value)) return ' has a value in quotes, which are sent too. Write `Name: value`';
   if (SHELL_VARIABLE.test(value)) return ` has a shell variable, which is not expanded. Use ${secret}`;
   if (SECRET_PLACEHOLDER.test(value))
     return ` looks like a secret placeholder, which is not substituted. Use ${secret}`;
@@ -72,48 +75,29 @@ const findHeaderPlaceholderProblem = (name: string, value: string): string | nul
     : null;
 };
 
-const readHeaderLine = ({ text, line }: HeaderLine, report: (message: string) => void): Header | null => {
-  const colonIndex = text.indexOf(':');
-  const name = text.slice(0, Math.max(0, colonIndex)).trim();
-  const value = text.slice(colonIndex + 1).trim();
-  const reject = (reason: string): null => {
-    report(`Line ${line} ${reason}`);
-    return null;
-  };
-  if (colonIndex < 0 || !HEADER_NAME.test(name) || LEFTOVER_SYNTAX.test(name))
-    return reject('is not a header. Use `Name: value`');
-  if (value === '' || (/^authorization$/i.test(name) && AUTH_SCHEME_WITHOUT_TOKEN.test(value)))
-    return reject('has an empty header value. Check that the secret exists');
-  if (!/^[\t\x20-\x7e\x80-\xff]*$/.test(value)) return reject('has a character that is not allowed in a header value');
-  if (RESERVED_HEADERS.includes(name.toLowerCase()))
-    return reject(`sets \`${name.toLowerCase()}\`, which is reserved for the HTTP client`);
-  return [name, value];
+const findHeaderProblem = (header: HeaderLine, allLines: readonly HeaderLine[]): string | null => {
+  const { value } = header;
+  const name = header.name.toLowerCase();
+  if (!isHeaderName(name))
+    return 'is not a header. Write one `Name: value` per line, such as `Authorization: Bearer TOKEN`. For basic authentication, write `username:` and `password:` lines';
+  if (value === '' || (name === 'authorization' && AUTH_SCHEME_WITHOUT_TOKEN.test(value)))
+    return 'has an empty header value. Write `Name: value` on one line, and check that the secret exists';
+  if (name === 'authorization' && MALFORMED_AUTHORIZATION.test(value))
+    return 'has malformed credentials. Write `Authorization: Bearer TOKEN` without quotes, or `username:` and `password:` lines';
+  if (name === 'user' && findHeaderLine(allLines, 'password') !== undefined)
+    return 'is not the user for basic authentication. Write `username:` and `password:` lines';
+  if (!/^[\t\x20-\x7e\x80-\xff]*$/.test(value)) return 'has a character that is not allowed in a header value';
+  if (RESERVED_HEADERS.includes(name)) return `sets \`${name}\`, which is reserved for the HTTP client`;
+  return findHeaderLine(allLines, name) === header ? null : 'repeats an earlier header';
 };
 
-const extractHeaderName = (line: string): string =>
-  line
-    .slice(0, Math.max(0, line.indexOf(':')))
-    .trim()
-    .toLowerCase();
-
-/**
- * Lists warnings for header values that look like placeholders. Also warns about lines such as `username: admin`, which
- * look like a header but are read as credentials or as the name of another header.
- */
+/** Lists warnings for header values that are valid, but look like a mistake. */
 export const listHeaderWarnings = (text: string): readonly string[] => {
-  const rawLines = text.split('\n');
+  const lines = parseHeaderLines(text);
   const warnings: string[] = [];
-  for (const headerLine of parseHeaderLines(text)) {
-    const header = readHeaderLine(headerLine, () => undefined);
-    if (header === null) continue;
-    const name = extractHeaderName(rawLines[headerLine.line - 1] ?? '');
-    const isRenamed = HEADER_NAME.test(name) && !LEFTOVER_SYNTAX.test(name) && name !== header[0].toLowerCase();
-    const readAs = /^authorization$/i.test(header[0])
-      ? 'credentials for `Authorization`'
-      : 'the name of another header';
-    if (isRenamed) warnings.push(`Line ${headerLine.line} is read as ${readAs}, not as a header. Use \`Name: value\``);
-    const placeholderProblem = findHeaderPlaceholderProblem(...header);
-    if (placeholderProblem !== null) warnings.push(`Line ${headerLine.line}${placeholderProblem}`);
+  for (const header of lines) {
+    const problem = findHeaderProblem(header, lines) === null ? findSuspectValueProblem(header) : null;
+    if (problem !== null) warnings.push(`Line ${header.line}${problem}`);
   }
   return warnings;
 };

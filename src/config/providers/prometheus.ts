@@ -14,18 +14,9 @@ import { readHeadersInput } from './prometheus-headers.ts';
  */
 export const API_SERVER_CONSUMED_HEADER = /^(?:authorization$|impersonate-|x-remote-)/i;
 
-/**
- * Decodes a base64-encoded PEM, the form in which kubeconfigs and many secrets store certificates. Any other text is
- * returned unchanged.
- */
-const decodeBase64Pem = (text: string): string => {
-  const decodedText = /^[A-Za-z0-9+/=\s]+$/.test(text) ? Buffer.from(text, 'base64').toString('latin1').trim() : '';
-  return decodedText.startsWith('-----BEGIN') ? decodedText : text;
-};
-
 /** Reads one or more PEM certificates. Only the format is checked here, and the TLS client validates their content. */
 export const readCaCertificates = (tree: ScalarTree, report: ReportError): string | null => {
-  const text = decodeBase64Pem(tree.text.trim());
+  const text = tree.text.trim();
   if (text.includes('PRIVATE KEY')) {
     report(tree.place, 'The value contains a private key. Pass only certificates');
     return null;
@@ -34,7 +25,7 @@ export const readCaCertificates = (tree: ScalarTree, report: ReportError): strin
   if (text !== '' && text !== rest.trim() && !rest.includes('-----')) return `${text}\n`;
   report(
     tree.place,
-    'Invalid PEM. Expected `-----BEGIN CERTIFICATE-----`, base64 data and `-----END CERTIFICATE-----`',
+    'Invalid PEM. Expected `-----BEGIN CERTIFICATE-----`, base64 data and `-----END CERTIFICATE-----`. Decode a value that is base64 as a whole',
   );
   return null;
 };

@@ -1,13 +1,11 @@
-import type { RuleId } from '../../base/findings/catalog/index.ts';
 import type { ProvidersSpec } from '../../base/model/providers-spec.ts';
 import type { Result } from '../../base/util/units.ts';
 import { readWebMetricsInputs } from '../endpoints/web.ts';
-import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
-import { type ConfigReader, getScalarInput, getValidInput, locateInput, readTextInput } from '../reader/fields.ts';
+import { getInputDefinition, INPUT_NAMES, type InputName } from '../inputs/inputs.ts';
+import { type ConfigReader, getScalarInput, getValidInput, locateInput } from '../reader/fields.ts';
 import { readPrometheusSpec } from './prometheus.ts';
-import { listProviderUrlWarnings } from './prometheus-address.ts';
 import { listHeaderWarnings } from './prometheus-headers.ts';
-import { listScrapeWarnings, parseRouterScrapeInput, parseScrapeInput } from './scrape.ts';
+import { parseRouterScrapeInput, parseScrapeInput } from './scrape.ts';
 
 /** Reads the inputs that define where metrics come from, and reports every error. */
 export const readMetricSources = (reader: ConfigReader): ProvidersSpec => ({
@@ -58,25 +56,9 @@ const readScrapeEndpointInput = <Source>(
   return null;
 };
 
-const WARNING_FINDERS: readonly (readonly [InputName, RuleId, (text: string) => readonly string[]])[] = [
-  ['prometheus', 'address-normalised', listProviderUrlWarnings],
-  ['store-url', 'address-normalised', listProviderUrlWarnings],
-  ['scrape', 'scrape-address-normalised', listScrapeWarnings],
-  ['prometheus-headers', 'headers-suspect', listHeaderWarnings],
-  ['store-headers', 'headers-suspect', listHeaderWarnings],
-  ['web-headers', 'headers-suspect', listHeaderWarnings],
-  ['load-headers', 'headers-suspect', listHeaderWarnings],
-  ['events-headers', 'headers-suspect', listHeaderWarnings],
-];
-
-/**
- * Warns about URLs and headers that are not used exactly as written, or that look like a mistake. The warnings never
- * quote their values.
- */
-export const warnOfSuspectUrlsAndHeaders = (reader: ConfigReader): void => {
-  for (const [name, rule, listWarnings] of WARNING_FINDERS) {
-    const tree = reader.getInput(name)?.tree;
-    if (tree?.kind === 'scalar' && readTextInput(reader, name) !== null)
-      for (const warning of listWarnings(tree.text)) reader.warn(rule, `\`${name}\`: ${warning}`);
-  }
+/** Warns about header values that look like a mistake. The warnings never quote them. */
+export const warnOfSuspectHeaders = (reader: ConfigReader): void => {
+  for (const name of INPUT_NAMES.filter((input) => getInputDefinition(input).type === 'headers'))
+    for (const warning of listHeaderWarnings(getScalarInput(reader, name)?.text ?? ''))
+      reader.warn('headers-suspect', `\`${name}\`: ${warning}`);
 };

@@ -11,21 +11,10 @@ const SCRAPE_FORMAT_HINT = '`:PORT/PATH`, such as `:9102/metrics` or `:http-metr
 const ROUTER_SCRAPE_FORMAT_HINT =
   '`service://NAMESPACE/NAME:PORT/PATH`, such as `service://traefik/traefik:9100/metrics`';
 
-/**
- * Rewrites `9102/metrics` and `http://localhost:9102/metrics` as `:9102/metrics`. Each pod is scraped at its own IP, so
- * only the port and path matter.
- */
-const normaliseScrapeEndpoint = (text: string): string =>
-  /^(?:https?:\/\/[^/:]*)?:?(\d+(?:\/.*)?)$/is.exec(text)?.[1]?.replace(/^/, ':') ?? text;
-
-/** Returns true for every spelling of `scrape: off`. `scrape-router` only accepts `off` itself. */
-export const isScrapeOff = (text: string): boolean => /^(?:off|false|no)$/i.test(text);
-
 /** Parses the `scrape` input, such as `:9102/metrics`, `:http-metrics` or `auto`. The value is null for `off`. */
-export const parseScrapeInput = (input: string): Result<ScrapeSpec | null, string> => {
-  const text = normaliseScrapeEndpoint(input);
-  if (isScrapeOff(text)) return ok(null);
-  if (/^(?:auto|true|yes)$/i.test(text)) return ok({ kind: 'auto' });
+export const parseScrapeInput = (text: string): Result<ScrapeSpec | null, string> => {
+  if (text === SCRAPE_OFF) return ok(null);
+  if (text === SCRAPE_AUTO) return ok({ kind: 'auto' });
   const [, port, path = DEFAULT_METRICS_PATH] = /^:([^/?#]*)([/?#].*)?$/s.exec(text) ?? [];
   if (port === undefined) return problem(describeInvalidScrapeEndpoint(text));
   const error = findPortProblem(port) ?? findMetricsPathProblem(path);
@@ -41,28 +30,18 @@ const describeInvalidScrapeEndpoint = (text: string): string => {
   const [, address] = /^(?:[a-z]+:\/\/)?[^/:]*(:\d+(?:\/.*)?)$/is.exec(text) ?? [];
   if (address !== undefined)
     return `${quoteUserValue(text)} includes a host, but each pod is scraped at its own IP. ${formatDidYouMean(address)}`;
-  if (
-    /^[a-z][a-z-]{0,14}$/.test(text) &&
-    isPortNumberOrName(text) &&
-    findClosestName(text, [SCRAPE_AUTO, SCRAPE_OFF]) === null
-  )
-    return `${quoteUserValue(text)} is not a metrics endpoint. For a named port, use ${quoteUserValue(`:${text}`)}`;
   const closestKeyword = findClosestName(text, [SCRAPE_AUTO, SCRAPE_OFF]);
   if (closestKeyword !== null) return `Unknown value ${quoteUserValue(text)}. ${formatDidYouMean(closestKeyword)}`;
   const reason = text.startsWith('/') ? ' has no port' : ' is not a metrics endpoint';
   return `${quoteUserValue(text)}${reason}. Use ${SCRAPE_FORMAT_HINT}, \`${SCRAPE_AUTO}\` or \`${SCRAPE_OFF}\``;
 };
 
-/** Matches a URL with a Service's in-cluster DNS name, such as `http://traefik.traefik.svc:9100/metrics`. */
-const SERVICE_DNS_URL =
-  /^(?:(?:http|service):\/\/)?([a-z0-9-]+)\.([a-z0-9-]+)(?:\.svc(?:\.cluster\.local)?)?(:[a-z0-9-]+(?:\/.*)?)$/;
-
 /**
  * Parses a router's metrics endpoint, such as `service://traefik/traefik:9100/metrics`. The value is null for `off`.
  */
-export const parseRouterScrapeInput = (input: string): Result<RouterScrapeSpec | null, string> => {
-  if (input === SCRAPE_OFF) return ok(null);
-  const text = input.replace(SERVICE_DNS_URL, 'service://$2/$1$3');
+export const parseRouterScrapeInput = (text: string): Result<RouterScrapeSpec | null, string> => {
+  if (text === SCRAPE_OFF) return ok(null);
+
   const [, namespace, service, port, path = DEFAULT_METRICS_PATH] =
     /^service:\/\/([^/:?#]*)\/([^/:?#]*)(?::([^/?#]*))?([/?#].*)?$/s.exec(text) ?? [];
   if (namespace === undefined || service === undefined) {
@@ -102,14 +81,4 @@ const findMetricsPathProblem = (path: string): string | null => {
   if (segments.some((segment) => segment === '.' || segment === '..'))
     return 'The path must not contain `.` or `..` segments';
   return segments.slice(0, -1).includes('') ? 'The path must not contain `//`' : null;
-};
-
-/** Warns if `scrape` has a remote host or an `https` scheme, because only its port and path are used. */
-export const listScrapeWarnings = (text: string): readonly string[] => {
-  const [, scheme = '', host = ''] = /^(https?):\/\/([^/:]*):\d/i.exec(text.trim()) ?? [];
-  const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|)$/i.test(host);
-  if (isLocal && scheme.toLowerCase() !== 'https') return [];
-  return [
-    `Only the port and path of \`scrape\` are used, because each pod is scraped at its own IP. Use ${SCRAPE_FORMAT_HINT}`,
-  ];
 };

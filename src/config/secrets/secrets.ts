@@ -1,6 +1,6 @@
 import type { InputName } from '../inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from '../inputs/notifier-inputs.ts';
-import { parseHeaderLines } from '../providers/header-formats.ts';
+import { type HeaderLine, isHeaderName, parseHeaderLines, withBasicAuthHeader } from '../providers/header-formats.ts';
 import {
   findAssignedSecrets,
   findCredentialsInText,
@@ -17,22 +17,36 @@ const MIN_SECRET_LENGTH = 3;
 
 type Inputs = Readonly<Record<string, string>>;
 
-/**
- * Lists the parts of a header line to mask: its value, or the likely value in a line such as `-H 'Name: value'`,
- * `Name=value` or JSON.
- */
-const listHeaderSecrets = (line: string): readonly string[] => {
+/** Lists the parts of a header to mask: its value with and without quotes, and the credentials after a scheme. */
+const listHeaderSecrets = ({ name, value }: HeaderLine): readonly string[] => {
+  const line = `${name}: ${value}`;
   if (isTenantHeader(line)) return [];
-  const colonIndex = line.indexOf(':');
-  const value = line.slice(colonIndex + 1).trim();
-  const [scheme = '', ...credentials] = value.split(/\s+/);
-  const secret = credentials.join(' ');
-  const pair = scheme.toLowerCase() === 'basic' ? Buffer.from(secret, 'base64').toString('utf8') : '';
-  return [value, secret, pair, pair.slice(pair.indexOf(':') + 1), ...listTokenLikeWords(line)];
+  const unquotedValue = stripSurroundingQuotes(value);
+  const [, scheme = '', secret = ''] = /^(?:bearer\s+(?=bearer\s))?(\S+)\s+(.*)$/is.exec(unquotedValue) ?? [];
+  const secrets = [value, unquotedValue, secret];
+  if (scheme.toLowerCase() === 'basic') {
+    const pair = secret.includes(':') ? secret : Buffer.from(secret, 'base64').toString('utf8');
+    secrets.push(pair, pair.slice(pair.indexOf(':') + 1));
+  }
+  secrets.push(...listTokenLikeWords(line));
+  if (isHeaderName(name)) return secrets;
+  // The word `Authorization` stays readable, because the error for this line needs it to show the right form.
+  return [...secrets, ...listValuesInMalformedLine(line)].flatMap((text) => text.split(/authorization/i));
 };
 
-const listSecretsInHeaders = (text: string): readonly string[] =>
-  parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text));
+/** Matches each word that follows a colon, an equals sign or the scheme of an `Authorization` value. */
+const WORD_AFTER_SEPARATOR = /(?<=[:=]|\b(?:bearer|basic)\s)(?=[\s"']*(?!(?:bearer|basic)\s)([^\s"',}\]]{1,500}))/gi;
+
+/** A line that is not a header is rejected, but its secret may be any value in it, as in `-u user:password`. */
+const listValuesInMalformedLine = (line: string): readonly string[] =>
+  [...line.matchAll(WORD_AFTER_SEPARATOR)].map(([, word = '']) => word);
+
+const listSecretsInHeaders = (text: string): readonly string[] => {
+  const lines = parseHeaderLines(text);
+  // A user name is not masked, because it is often an ordinary word or a number.
+  const password = lines.filter(({ name }) => name.toLowerCase() === 'password');
+  return [...withBasicAuthHeader(lines), ...password].flatMap(listHeaderSecrets);
+};
 
 const WORD_SEPARATORS = /[\s"'`,;{}[\]\\]+/;
 const MIN_UNLABELLED_SECRET_LENGTH = 8;

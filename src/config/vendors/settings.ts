@@ -5,7 +5,7 @@ import type { ProviderSpec } from '../../base/model/providers-spec.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { formatDurationInput, MS_PER_HOUR, MS_PER_MINUTE, parseDurationInput } from '../text/durations.ts';
-import { stripSurroundingQuotes } from '../text/quotes.ts';
+import { splitIntoLines, type TextPart } from '../text/tree.ts';
 import { formatBacktickList, suggestClosestName } from '../text/words.ts';
 
 const SETTINGS_INPUT = 'store-settings';
@@ -14,27 +14,22 @@ const MAX_BUCKET_MS: Ms = 300_000;
 type ReportMessage = (message: string) => void;
 
 /**
- * Parses `store-settings`, with one setting on each line or separated by commas. Messages never quote the values, which
+ * Parses `store-settings`, with one `name: value` on each line. Messages never quote the values, which
  * may hold an API key.
  */
 const parseSettingPairs = (
-  text: string,
+  lines: readonly TextPart[],
   validNames: readonly string[],
   report: ReportMessage,
 ): ReadonlyMap<string, string> => {
   const pairs = new Map<string, string>();
-  const cleanedText = text
-    .replace(/(?:^|\s)#.*$/gm, '')
-    .trim()
-    .replace(/^\{(.*)\}$/s, '$1');
-  const entries = cleanedText.split(/\n|,(?=\s*"?[a-z]+(?:":|:\s|=))/).filter((line) => line.trim() !== '');
-  for (const [index, entry] of entries.entries()) {
-    const [, name = '', value = ''] = /^\s*(?:- )?"?([A-Za-z_-]{1,20})"?\s*[:=](.*)$/s.exec(entry) ?? [];
+  for (const [index, entry] of lines.entries()) {
+    const [, name = '', value = ''] = /^([A-Za-z_-]{1,20}):(.*)$/.exec(entry.text) ?? [];
     if (name === '')
       report(`Entry ${index + 1} is not in the form \`name: value\`. Valid names: ${formatBacktickList(validNames)}`);
     else if (!validNames.includes(name)) report(`Unknown setting \`${name}\`${suggestClosestName(name, validNames)}`);
     else if (pairs.has(name)) report(`\`${name}\` is set twice`);
-    else pairs.set(name, stripSurroundingQuotes(value.trim()));
+    else pairs.set(name, value.trim());
   }
   return pairs;
 };
@@ -49,7 +44,11 @@ export const readVendorSettings = (
 ): Pick<ProviderSpec, 'settings' | 'bucketMs' | 'delayMs'> => {
   const tree = getScalarInput(reader, SETTINGS_INPUT);
   const report: ReportMessage = (message) => reader.report(locateInput(reader, SETTINGS_INPUT), message);
-  const userSettings = parseSettingPairs(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], report);
+  const userSettings = parseSettingPairs(
+    tree === null ? [] : splitIntoLines(tree),
+    [...Object.keys(kind.settings), 'bucket', 'delay'],
+    report,
+  );
   const settings = Object.entries(kind.settings).map(([name, { pattern, example, default: defaultValue }]) => {
     const value = userSettings.get(name);
     const exampleHint = `a line such as \`${name}: ${example}\``;

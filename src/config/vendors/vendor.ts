@@ -19,15 +19,14 @@ export interface ParsedVendorConfig {
   readonly spec: ProviderSpec | null;
 }
 
-const PROMQL_PROVIDER_NAME = /^(?:prometheus|thanos|mimir|cortex|victoriametrics|grafanacloud)$/;
-const normaliseProviderName = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, '');
+const PROMQL_PROVIDER_NAME = /^(?:prometheus|thanos|mimir|cortex|victoriametrics|grafana.?cloud)$/i;
 
 const reportInputError = (reader: ConfigReader, name: InputName, message: string): void =>
   reader.report(locateInput(reader, name), message);
 
 const readProviderKind = (reader: ConfigReader, kinds: readonly ProviderKind[]): ProviderKind | null => {
-  const providerName = normaliseProviderName(getScalarInput(reader, 'store')?.text ?? '');
-  const kind = kinds.find(({ name, title }) => [name, title].map(normaliseProviderName).includes(providerName));
+  const providerName = getScalarInput(reader, 'store')?.text.trim() ?? '';
+  const kind = kinds.find(({ name }) => name === providerName);
   if (kind !== undefined) return kind;
   reportInputError(reader, 'store', describeUnknownProvider(providerName, kinds));
   return null;

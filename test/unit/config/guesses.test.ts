@@ -46,12 +46,11 @@ describe('valid input that looks like a mistake', () => {
     ['image', 'refs/tags/checkout', 'image-name-suspect'],
     ['deployment', 'config.json', 'deployment-looks-like-file'],
     ['environment', 'eu-$west', 'environment-name-unexpanded'],
-    ['prometheus', 'https://metrics.example/d/tenant', 'address-normalised'],
   ])('uses the suspicious input `%s: %s` as written, with one warning', (name, value, rule) => {
     expectAccepted(parseInputs({ [name]: value }), `"${value}"`, rule);
   });
 
-  test.each(['$PASSWORD', '<a1b2>', 'secrets.key'])(
+  test.each(['$PASSWORD', '<a1b2>', 'secrets.key', '"a1b2"'])(
     'uses the suspicious header value %s as written, and warns without quoting it',
     (value) => {
       const result = parseInputs({ 'prometheus-headers': `X-Api-Key: ${value}` });
@@ -97,13 +96,6 @@ describe('valid input that raises no warning', () => {
     expectAccepted(parseManifestInput(buildManifest('web:1'), 'k8s/$Web.yaml'), 'k8s/$Web.yaml');
   });
 
-  test('keeps the Prometheus path prefix /alerts without a warning if /api/v1 follows it', () => {
-    expectAccepted(
-      parseInputs({ prometheus: 'https://metrics.example/alerts/api/v1' }),
-      '"https://metrics.example/alerts"',
-    );
-  });
-
   test('a check that is copied from an HTTPS probe keeps its scheme', () => {
     const checks = '- httpGet: { path: /healthz, port: 8443, scheme: HTTPS }';
 
@@ -113,16 +105,9 @@ describe('valid input that raises no warning', () => {
 
 describe('input that a heuristic changes', () => {
   test.each([
-    ['prometheus', 'metrics.example:9090', '"http://metrics.example:9090"', 'address-normalised'],
-    ['prometheus', 'prometheus.monitoring.svc', '"port":"80"', 'address-normalised'],
-    ['prometheus', 'https://metrics.example/alerts', '"https://metrics.example"', 'address-normalised'],
-    ['prometheus', 'https://mimir.example/api/v1/push', '"https://mimir.example/prometheus"', 'address-normalised'],
-    ['scrape', 'https://localhost:9102/metrics', '"port":"9102"', 'scrape-address-normalised'],
-    ['scrape', 'http://exporter:9102/metrics', '"port":"9102"', 'scrape-address-normalised'],
     ['service', 'checkout.billing', '"service":"checkout"', 'service-read-from-address'],
     ['checks', 'HEAD /healthz', '"path":"/healthz"', 'check-head-as-get'],
     ['image', 'ghcr.io/acme/web:2\nghcr.io/other/web:7', '"ghcr.io/other/web:7"', 'image-same-name'],
-    ['prometheus-headers', 'name: X-Scope-OrgID\nvalue: shop', '["X-Scope-OrgID","shop"]', 'headers-suspect'],
   ])('normalises the input `%s: %s`, with one warning', (name, value, usedValue, rule) => {
     expectAccepted(parseInputs({ [name]: value }), usedValue, rule);
   });
@@ -138,9 +123,6 @@ describe('input that a heuristic changes', () => {
 
 describe('input with only one possible meaning', () => {
   test.each([
-    ['prometheus', 'https://metrics.example/api/v1/query', '"https://metrics.example"'],
-    ['prometheus', 'monitoring/prometheus:9090', '"namespace":"monitoring"'],
-    ['scrape', 'http://localhost:9102/metrics', '"port":"9102"'],
     ['image', 'ghcr.io/Acme/web:2', '"ghcr.io/acme/web:2"'],
     ['image', 'ghcr.io/acme/web:2\ndocker.io/acme/web:2', '"ghcr.io/acme/web:2"'],
     ['checks', 'GET /healthz', '"path":"/healthz"'],

@@ -154,14 +154,8 @@ export const CONFIG_CATALOG = {
   'credentials-to-file-address': defineConfigError(
     '`prometheus-headers` would go to an address in the config file, which a pull request can change. Set `prometheus` in the workflow.',
   ),
-  'address-normalised': defineConfigWarning(
-    "The scheme, port or path of a provider's address was inferred or looks wrong. Write its full base URL.",
-  ),
-  'scrape-address-normalised': defineConfigWarning(
-    'Only the port and path of `scrape` are used. Leave out the scheme and host.',
-  ),
   'headers-suspect': defineConfigWarning(
-    'A header line looks like a placeholder, or is read as another header. Write `Name: value`.',
+    'A header value looks like a placeholder, or is in quotes. It is sent as written. Write `Name: value`.',
   ),
   'provider-auth-missing': defineConfigWarning(
     'The URL belongs to a managed service that needs authentication. Add the input that the message names.',

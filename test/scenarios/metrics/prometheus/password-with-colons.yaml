@@ -8,6 +8,6 @@ with:
     password: [k7:Vq|x}2#mT(9:zR
 users: httproute/web
 ends: promoted completed
-rules: [headers-suspect, preset-auto-selected]
+rules: [preset-auto-selected]
 login: "Basic cmVsZWFzZS1yZWFkZXI6W2s3OlZxfHh9MiNtVCg5OnpS"
 hides: ["[k7:Vq|x}2#mT(9:zR"]

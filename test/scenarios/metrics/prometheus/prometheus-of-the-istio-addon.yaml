@@ -1,9 +1,9 @@
-scenario: "`service://prometheus.istio-system` is looked up as the Service `istio-system/prometheus`"
+scenario: a `service://` address whose Service does not exist is rejected, and the error names it
 source: https://github.com/fluxcd/flagger/issues/1005
 base: [deployment-own-registry, service-numeric-target]
 with:
   route: virtualservice/web
-  prometheus: service://prometheus.istio-system:9090
+  prometheus: service://istio-system/prometheus:9090
   metrics: |
     - preset: istio
 ends: rejected metrics-unreachable

@@ -15,11 +15,10 @@ const parseNotifierInputs = (inputs: Readonly<Record<string, string>>, text = ''
 };
 
 test.each([
-  ['slack-token', '"Bearer xoxb-2"\n', 'xoxb-2'],
-  ['slack-channel', 'https://acme.slack.invalid/archives/C0123456789', 'C0123456789'],
+  ['slack-token', 'xoxb-2\n', 'xoxb-2'],
   ['slack-channel', '#déploiements', '#déploiements'],
-  ['slack-mention', '@here, <@U01234567>\n<!subteam^S01234567>', 'here U01234567 S01234567'],
-])('normalises the notification input `%s` given as %j', (name, text, expected) => {
+  ['slack-mention', 'here, U01234567\nS01234567', 'here U01234567 S01234567'],
+])('reads the notification input `%s` given as %j', (name, text, expected) => {
   expect(parseNotifierInputs({ ...NOTIFIER_INPUT_VALUES, [name]: text })).toMatchObject({
     messages: [],
     settings: { notifiers: { values: { [name]: expected } } },
@@ -29,6 +28,10 @@ test.each([
 test.each([
   ['slack-token', 'https://hook.invalid/plain', /`slack-webhook`/],
   ['slack-token', 'xoxb-alone', /requires `slack-channel`/],
+  ['slack-token', '"xoxb-2"', /only the token/],
+  ['slack-token', 'Bearer xoxb-2', /only the token/],
+  ['slack-channel', 'https://acme.slack.invalid/archives/C0123456789', /name or ID/],
+  ['slack-mention', '<@U01234567>', /need IDs/],
   ['slack-webhook', 'xoxb-plain', /`slack-token`/],
   ['slack-mention', '@mona', /need IDs/],
   ['teams-webhook', 'teams.invalid/plain', /one full URL/],

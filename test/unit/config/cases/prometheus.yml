@@ -124,32 +124,6 @@ headers as JSON:
     prometheus: https://mimir.example/prometheus
     prometheus-headers: '{"X-Scope-OrgID": "tenant_a", "X-Number": 7}'
 
-headers in the formats of Argo Rollouts, curl and OpenTelemetry:
-  inputs:
-    prometheus: https://mimir.example/prometheus
-    prometheus-headers: |
-      - name: X-Scope-OrgID
-        value: tenant_a
-      - key: X-Key
-        value: f
-      -H 'X-Curl: a' --header "X-Long: b"
-      - X-List: "c"
-      X-Otel-Key=d
-      "X-Quoted: e"
-
-authorization block of Prometheus:
-  inputs:
-    prometheus: "https://x"
-    prometheus-headers: "# as Prometheus has it\nauthorization:\n  type: Bearer\n  credentials: Bearer t0ps3cret\nhttp_headers:\n  X-Scope-OrgID: shop"
-
-basic_auth block of Prometheus:
-  inputs:
-    prometheus: https://metrics.example/api/prom
-    prometheus-headers: |
-      basic_auth:
-        username: 123456
-        password: glc_t0ps3cret
-
 JSON among headers in other formats:
   inputs:
     prometheus: "https://x"

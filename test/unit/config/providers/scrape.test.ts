@@ -91,8 +91,12 @@ describe('scrape address inputs', () => {
   });
 });
 
-test.each(['off', 'OFF', 'false', 'no'])('`scrape: %s` is not reported as an unused endpoint', (scrape) => {
-  const inputs = { ...VALID_INPUTS, scrape, metrics: '- { name: a, query: \'max(a{pod=~"{{pods}}"})\', max: 1 }' };
+test('`scrape: off` is not reported as an unused endpoint', () => {
+  const inputs = {
+    ...VALID_INPUTS,
+    scrape: 'off',
+    metrics: '- { name: a, query: \'max(a{pod=~"{{pods}}"})\', max: 1 }',
+  };
 
   const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
 

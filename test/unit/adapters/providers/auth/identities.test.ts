@@ -81,7 +81,7 @@ describe('AWS login after aws-actions/configure-aws-credentials', () => {
       { ...SESSION_KEYS, ...RUNNER_OIDC_ENV },
       ASSUMED_EXPIRY,
     ],
-    ['expire at the time in `expires`', `aws expires="${NOON}"`, SESSION_KEYS, KNOWN_EXPIRY],
+    ['expire at the time in `expires`', `aws expires=${NOON}`, SESSION_KEYS, KNOWN_EXPIRY],
     [
       'expire at the time in AWS_CREDENTIAL_EXPIRATION',
       'aws',

@@ -4,31 +4,33 @@ import { LOGIN_PROMETHEUS_URL, parseLoginOrMessages, parseLoginOrThrow } from '.
 
 const AMAZON_PROMETHEUS_URL = 'https://aps-workspaces.eu-west-1.amazonaws.com/workspaces/ws-1';
 
-test.each([
-  `aws role=${AWS_ROLE_ARN}`,
-  `AWS, role="${AWS_ROLE_ARN}"`,
-  `role = ${AWS_ROLE_ARN}`,
-  `aws:\r\n  role-to-assume: ${AWS_ROLE_ARN} # reads\r\n`,
-])('parses the AWS role from %j', (text) => {
-  expect(parseLoginOrThrow(text, AMAZON_PROMETHEUS_URL)).toMatchObject({
-    cloud: 'aws',
-    roleArn: AWS_ROLE_ARN,
-    region: 'eu-west-1',
-    signingService: 'aps',
-  });
-});
+test.each([`aws role=${AWS_ROLE_ARN}`, `aws\r\n  role: ${AWS_ROLE_ARN} # reads\r\n`])(
+  'parses the AWS role from %j',
+  (text) => {
+    expect(parseLoginOrThrow(text, AMAZON_PROMETHEUS_URL)).toMatchObject({
+      cloud: 'aws',
+      roleArn: AWS_ROLE_ARN,
+      region: 'eu-west-1',
+      signingService: 'aps',
+    });
+  },
+);
 
 test.each(['aws audience=urn:ours:', 'aws\naudience: urn:ours:'])('keeps the colons in the audience of %j', (text) => {
   expect(parseLoginOrThrow(text).audience).toBe('urn:ours:');
 });
 
-test('accepts the input names of google-github-actions/auth', () => {
-  expect(
-    parseLoginOrThrow(`gcp\nworkload_identity_provider: '${GOOGLE_IDENTITY_PROVIDER}'\nservice_account: a@b.test`),
-  ).toMatchObject({
-    identityProvider: GOOGLE_IDENTITY_PROVIDER,
-    serviceAccount: 'a@b.test',
-  });
+test.each([
+  [`role=${AWS_ROLE_ARN}`, '`aws role=ARN`'],
+  [`AWS role=${AWS_ROLE_ARN}`, '`aws role=ARN`'],
+  [`aws:\n  role: ${AWS_ROLE_ARN}`, '`aws role=ARN`'],
+  [`aws role-to-assume=${AWS_ROLE_ARN}`, '`role`'],
+  [`aws role=${AWS_ROLE_ARN}, region=eu-west-1`, '`NAME=VALUE`'],
+  ['aws audience="sts"', '`NAME=VALUE`'],
+  [`gcp provider=${GOOGLE_IDENTITY_PROVIDER}`, '`google`'],
+  [`google workload_identity_provider=${GOOGLE_IDENTITY_PROVIDER}`, '`provider`'],
+])('rejects the login %j, and shows %s', (text, documentedForm) => {
+  expect(() => parseLoginOrThrow(text)).toThrow(documentedForm);
 });
 
 test.each([

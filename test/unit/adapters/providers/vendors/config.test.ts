@@ -53,12 +53,17 @@ describe('inputs of a metrics vendor', () => {
     expect(listInputErrors(buildVendorInputs(name, inputs))).toEqual([expect.stringContaining(expectedText)]);
   });
 
-  test.each([
-    'index: a-*,b:c\r\ndelay: 2m # the shipper\r\n',
-    'index=a-*,b:c, delay=120s',
-    '{"index": "a-*,b:c", "delay": "2m"}',
-    "- index: 'a-*,b:c'\n- delay: 2m",
-  ])('parses `store-settings` written as %j', (text) => {
+  test.each(['index=a-*', 'index: a-*, delay: 2m', '{"index": "a-*"}', '- index: a-*', "index: 'a-*'"])(
+    'rejects `store-settings` written as %j',
+    (text) => {
+      expect(listInputErrors(buildVendorInputs('opensearch', { 'store-settings': text }))).toContainEqual(
+        expect.stringContaining('`index: logs-*`'),
+      );
+    },
+  );
+
+  test('parses `store-settings` with CRLF, a comment and a comma in a value', () => {
+    const text = 'index: a-*,b:c\r\ndelay: 2m # the shipper\r\n';
     const { provider } = buildVendorSpec(buildVendorInputs('opensearch', { 'store-settings': text })).providers;
 
     expect(provider).toMatchObject({ delayMs: 120_000, settings: { index: 'a-*,b:c', time: '@timestamp' } });

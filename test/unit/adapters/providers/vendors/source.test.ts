@@ -61,7 +61,7 @@ describe('a vendor that counts in time buckets', () => {
 
   test.each([
     ['newrelic', '/graphql'],
-    ['loki', '/loki/api/v1/query_range'],
+    ['loki', '/loki/api/v1'],
     ['dynatrace', '/api/v2/'],
   ])('reaches %s even if its URL was pasted with the API path %s', async (name, path) => {
     const [stable] = await createVendorUnderTest({
