@@ -11,11 +11,9 @@ import type { FindConversions } from '../base/kube/manifests/read.ts';
 import { findFlaggerPaste, hasFlaggerSyntax } from './conversion/flagger-paste.ts';
 import { type ConfigFile, parseConfigFile } from './file.ts';
 import { isKeyOverridden } from './fleet/environments.ts';
-import { STRINGIFIED_ARRAY_OR_OBJECT } from './hints/image.ts';
 import { findInputAliasAdvice } from './hints/input-aliases.ts';
 import { checkInputTypes } from './inputs/config-file-shape.ts';
-import { INPUT_NAMES, type InputName, isInputName } from './inputs/inputs.ts';
-import { normaliseChoiceValue, parseInputText } from './normalise-inputs.ts';
+import { getInputDefinition, INPUT_NAMES, type InputName, isInputName } from './inputs/inputs.ts';
 import { normaliseYamlListInput, YAML_INPUTS } from './normalise-yaml-lists.ts';
 import type { ConfigReader, InputValue } from './reader/fields.ts';
 import type { WorkspaceFileResult } from './text/path.ts';
@@ -101,14 +99,12 @@ export const listSetInputNames = ({ inputs }: RawConfigText): readonly string[] 
  * Parses the text of one input of the workflow. Returns null if it cannot be parsed, and adds the errors to `issues`.
  */
 const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding[]): Tree | null => {
-  // Rejects an input whose value is the text `Array` or `Object`, which GitHub produces for an expression without
-  // `toJSON`. `image` is exempt, because it may contain other text and has its own message for this mistake.
-  if (name !== 'image' && STRINGIFIED_ARRAY_OR_OBJECT.test(text.trim())) {
-    const message = `${quoteUserValue(text)} is how GitHub renders an array or object. Wrap the expression in \`toJSON(…)\``;
-    issues.push(createConfigFinding('invalid-type', buildWholeInputPosition(name), message));
+  const syntaxProblem = findInputSyntaxProblem(name, text.trim());
+  if (syntaxProblem !== null) {
+    issues.push(createConfigFinding('invalid-type', buildWholeInputPosition(name), syntaxProblem));
     return null;
   }
-  if (!YAML_INPUTS.includes(name)) return parseInputText(name, text);
+  if (!YAML_INPUTS.includes(name)) return createInputTree(name, text);
 
   const parsedYaml = parseYaml(name, text, name);
   // Several documents are invalid YAML here. If they are Flagger's, they get the error for a Flagger metric instead.
@@ -121,6 +117,24 @@ const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding
   // YAML that has only comments is read as null, so that the input's schema rejects it.
   const blankTree = createInputTree(name, '');
   return normaliseYamlListInput(name, { ...blankTree, value: null, place: { ...blankTree.place, path: name } });
+};
+
+/** GitHub renders an array or object as these words. Source: actions/runner, Expressions2/EvaluationResult.cs. */
+const STRINGIFIED_ARRAY_OR_OBJECT = /^(?:Array|Object)$/;
+
+/** Matches a JSON or YAML list, or a JSON object. A glob such as `[ab].yaml` does not match. */
+const LIST_OR_OBJECT_SYNTAX = /^(?:\[.*\]$|-\s|\{\s*")/s;
+
+/** Detects JSON, YAML and quotes in an input that takes plain text. The message never quotes the value. */
+const findInputSyntaxProblem = (name: InputName, text: string): string | null => {
+  if (STRINGIFIED_ARRAY_OR_OBJECT.test(text))
+    return `\`${text}\` is how GitHub renders an array or object. Select one value, or use \`join(…, ',')\` for a list`;
+  const { type, secret } = getInputDefinition(name);
+  if (secret || type === 'yaml' || name === 'helm') return null;
+  if (/^(["'`]).*\1$/s.test(text)) return 'The quotes are part of the value. Remove them';
+  // `services` also takes the JSON list of a job matrix.
+  if (type !== 'list' || name === 'services' || !LIST_OR_OBJECT_SYNTAX.test(text)) return null;
+  return `Expected values separated by commas or newlines, not JSON or YAML. For example: \`${name}: ${getInputDefinition(name).example}\``;
 };
 
 /**
@@ -181,7 +195,7 @@ const mergeInputsOverFile = (
     const isOverridden = isKeyOverridden(entry.key, [...inputs.keys()]);
     if (!isOverridden)
       values.set(entry.key, {
-        tree: normaliseYamlListInput(entry.key, normaliseChoiceValue(entry.key, entry.value)),
+        tree: normaliseYamlListInput(entry.key, entry.value),
         source: 'file',
       });
   }

@@ -21,7 +21,6 @@ import { findInputAliasAdvice } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
 import { findInputDefinition, INPUT_NAMES, type InputTexts } from './inputs/inputs.ts';
 import { hasUrlCredentials } from './providers/prometheus-address.ts';
-import { stripSurroundingQuotes } from './text/quotes.ts';
 import { type ReportIssue, reportIssuesTo } from './text/reporter.ts';
 import {
   createInputTree,
@@ -88,16 +87,14 @@ export const parseConfigFile = (
 };
 
 /** Returns the `environment` input, or the empty string if it is unset. */
-export const getRequestedEnvironment = (inputs: InputTexts): string =>
-  stripSurroundingQuotes(inputs.environment ?? '').trim();
+export const getRequestedEnvironment = (inputs: InputTexts): string => inputs.environment?.trim() ?? '';
 
 const getRequestedDeployment = (inputs: InputTexts, defaults: readonly YamlMapEntry[]): string => {
   const fileValue = defaults.find(({ key }) => key === 'deployment')?.value;
   return inputs.deployment?.trim() || (fileValue?.kind === 'scalar' ? fileValue.text.trim() : '');
 };
 
-const isRunOrPlanCommand = (inputs: InputTexts): boolean =>
-  /^(?:run|plan|)$/i.test(stripSurroundingQuotes(inputs.command ?? '').trim());
+const isRunOrPlanCommand = (inputs: InputTexts): boolean => ['run', 'plan', ''].includes(inputs.command?.trim() ?? '');
 
 /**
  * Merges the layers of the config file. Each overrides the one before: the top level, its environment, the service, and

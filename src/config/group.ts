@@ -9,7 +9,6 @@ import type { InputName } from './inputs/inputs.ts';
 import { type ConfigReader, readTextInput } from './reader/fields.ts';
 import { splitDeploymentList } from './reader/object-names.ts';
 import type { ConfigResult } from './result.ts';
-import { stripSurroundingQuotes } from './text/quotes.ts';
 import { type ReportIssue, reportIssuesTo } from './text/reporter.ts';
 import type { Tree } from './text/tree.ts';
 
@@ -50,7 +49,7 @@ const createSilentReader = (text: RawConfigText): ConfigReader =>
 
 /** Splits `deployment` into its entries, as they are written. */
 export const listDeploymentEntries = (text: RawConfigText): readonly string[] => {
-  const input = stripSurroundingQuotes(text.inputs['deployment'] ?? '').trim();
+  const input = text.inputs['deployment']?.trim() ?? '';
   // With `namespace: *`, a `deployment` in the config file is ignored.
   if (input !== '' || text.file === null || text.inputs['namespace']?.includes('*')) return splitDeploymentList(input);
   return splitDeploymentList(readTextInput(createSilentReader(text), 'deployment') ?? '');

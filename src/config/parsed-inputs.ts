@@ -111,12 +111,10 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
   };
 };
 
-/** Returns null if `route` is unset or `auto`, which both mean that the route is discovered. */
+/** Returns null if `route` is unset, which means that the route is discovered. */
 const readRouteInput = (reader: ConfigReader, catalog: AdapterCatalog): RouteChoice | null => {
   const tree = getValidInput(reader, 'route');
-  if (tree === null) return null;
-  if (tree.kind === 'scalar' && tree.text.trim().toLowerCase() === 'auto') return null;
-  return readRouteInputEntries(tree, catalog, reader.report);
+  return tree === null ? null : readRouteInputEntries(tree, catalog, reader.report);
 };
 
 const readImages = (reader: ConfigReader): ParsedInputs['images'] => {

@@ -53,7 +53,14 @@ export const withoutAllowedWarnings = (findings: readonly Finding[], allow: read
   });
 
 /** No check raises these rules. An `allow` that lists one is harmless, and gets no warning. */
-const RETIRED_RULES = ['address-normalised', 'failure-limit-unreachable', 'scrape-address-normalised'];
+const RETIRED_RULES = [
+  'address-normalised',
+  'check-head-as-get',
+  'failure-limit-unreachable',
+  'manifest-non-breaking-spaces',
+  'scrape-address-normalised',
+  'service-read-from-address',
+];
 
 /**
  * Warns about `allow` entries that match no finding, so that typos are noticed. Valid rule ids and the values in

@@ -1,7 +1,6 @@
 // Parses the config file's `services` key, which holds overrides for each Deployment of a monorepo.
 import { buildWholeInputPosition } from '../../base/findings/position.ts';
 import { findObjectNameProblem } from '../text/names.ts';
-import { stripSurroundingQuotes } from '../text/quotes.ts';
 import type { ReportIssue } from '../text/reporter.ts';
 import { findMapEntry, type MapTree, type SourcePosition, type Tree, type YamlMapEntry } from '../text/tree.ts';
 import { formatBacktickList, quoteUserValue, suggestClosestName } from '../text/words.ts';
@@ -36,11 +35,8 @@ export interface ServicesSection {
   readonly place: SourcePosition | null;
 }
 
-/** Removes the kind prefix from a name such as `deployment/cart` or `ksvc/cart`. */
-const stripKindPrefix = (name: string): string =>
-  stripSurroundingQuotes(name)
-    .trim()
-    .replace(/^[^/]*\//, '');
+/** Removes the kind prefix from a name such as `rollout/cart` or `ksvc/cart`. */
+const stripKindPrefix = (name: string): string => name.trim().replace(/^[^/]*\//, '');
 
 export const isSameDeploymentName = (a: string, b: string): boolean => stripKindPrefix(a) === stripKindPrefix(b);
 

@@ -4,7 +4,7 @@ import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getScalarInput, locateInput, readBooleanInput, readTextInput } from '../reader/fields.ts';
 import { isDnsLabel, isDnsSubdomain } from '../text/names.ts';
 import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
-import { parseYaml, type ScalarTree, splitIntoLines, type Tree } from '../text/tree.ts';
+import { parseYaml, type ScalarTree, splitIntoLines, splitOnCommasAndLines, type Tree } from '../text/tree.ts';
 import { describeUnexpandedVariable, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { MAX_MONOREPO_SERVICES } from './services.ts';
 
@@ -98,25 +98,12 @@ const readEnvironmentName = (reader: ConfigReader): string | null => {
   return name;
 };
 
-/** Parses names that are separated by commas, spaces or newlines, or written as a JSON or YAML list. */
-export const parseNameList = (tree: Tree): readonly string[] =>
-  tree.kind === 'list'
-    ? tree.items.flatMap(parseNameList)
-    : splitIntoLines(tree).flatMap(({ text }) => splitIntoNames(text));
+/** Parses names that are separated by commas or newlines. */
+export const parseNameList = (tree: Tree): readonly string[] => splitOnCommasAndLines(tree).map(({ text }) => text);
 
-const splitIntoNames = (line: string): readonly string[] =>
-  line.split(/[\s,"'[\]]+/).filter((word) => !/^-?$/.test(word));
-
-/**
- * Splits the `clusters` input into waves (groups of clusters that are released together), normally one for each line. A
- * flat JSON list is a single wave, even if it spans lines as `toJSON(…)` output does. A list of lists has one wave for
- * each inner list.
- */
-const parseClusterWaves = (tree: ScalarTree): readonly (readonly string[])[] => {
-  const list = tree.text.trim().startsWith('[') ? parseYaml('clusters', tree.text, '').tree : null;
-  if (list?.kind !== 'list') return splitIntoLines(tree).map(({ text }) => splitIntoNames(text));
-  return list.items.some(({ kind }) => kind === 'list') ? list.items.map(parseNameList) : [parseNameList(list)];
-};
+/** Splits the `clusters` input into waves, one for each line. The clusters of a wave are released together. */
+const parseClusterWaves = (tree: ScalarTree): readonly (readonly string[])[] =>
+  splitIntoLines(tree).map(({ text }) => parseNameList({ ...tree, text }));
 
 const listClusterProblems = (names: readonly string[], cluster: string | null): readonly string[] => {
   if (names.length === 0) return ['`clusters` is empty. List names such as `eu-west, us-east`, with one line per wave'];
@@ -184,7 +171,8 @@ const listServicesInputProblems = (reader: ConfigReader, names: readonly string[
 const readServicesInput = (reader: ConfigReader, cluster: string | null): readonly string[] | null => {
   const tree = getScalarInput(reader, 'services');
   if (tree === null) return null;
-  const names = parseNameList(tree);
+  const jsonList = tree.text.trim().startsWith('[') ? parseYaml('services', tree.text, '').tree : null;
+  const names = parseNameList(jsonList ?? tree);
   const problems = [...listServicesInputProblems(reader, names)];
   requireRelatedInput(reader, 'cluster-name', 'It keeps the rows of `services` apart from those of other clusters');
   requireRelatedInput(
@@ -232,7 +220,7 @@ const readStatusPageSettings = (reader: ConfigReader): PageSettings | null => {
 const readPageHistoryInput = (reader: ConfigReader): PageSettings['history'] => {
   const tree = getScalarInput(reader, 'page-history');
   if (tree === null) return null;
-  if (/^(?:off|false|none)$/i.test(tree.text.trim())) return [];
+  if (tree.text.trim() === 'off') return [];
   const sources: HistorySource[] = [];
   for (const name of new Set(parseNameList(tree))) {
     const [, owner, repo, branch = null] = /^([\w-]+)\/(\.?[\w-][\w.-]*)(?:@(\S+))?$/.exec(name) ?? [];
@@ -240,7 +228,7 @@ const readPageHistoryInput = (reader: ConfigReader): PageSettings['history'] => 
     else
       reader.report(
         tree.place,
-        `Invalid repository ${quoteUserValue(name)}. Use \`acme/cart\` or \`acme/cart@BRANCH\``,
+        `Invalid repository ${quoteUserValue(name)}. Use \`acme/cart\`, \`acme/cart@BRANCH\` or \`off\``,
       );
   }
   return sources;

@@ -1,35 +1,22 @@
 import type { ValueUnit } from '../../base/model/query-gate.ts';
 import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { parsePromql } from '../../base/promql/expression.ts';
-import { getOwnValue } from '../../base/util/shape.ts';
 import { getRatioOrPercentScale, parseCounterRatio } from '../metrics/counter-ratios.ts';
 import { normalisePromql } from '../metrics/normalise-query.ts';
 import { inferQueryScale, type UnitDimension } from '../metrics/query-scale.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
 
 const NUMBER_PATTERN = '(-?\\d+(?:\\.\\d+)?)';
-const PLAIN_NUMBER = new RegExp(`^${NUMBER_PATTERN}$`);
-/** Matches a number with a decimal comma. `1,250` does not match, because its comma may be a thousands separator. */
-const DECIMAL_COMMA_NUMBER = /^(?:0,\d+|\d+,(?:\d{1,2}|\d{4,}))$/;
-/** Matches a threshold written as a condition for healthy values, such as `max: < 5` or `min: >= 0.99`. */
-const COMPARISON_BY_KEY: Readonly<Record<string, RegExp>> = {
-  max: new RegExp(`^<=?\\s*${NUMBER_PATTERN}$`),
-  min: new RegExp(`^>=?\\s*${NUMBER_PATTERN}$`),
-};
-const TIME_QUANTITY = new RegExp(`^${NUMBER_PATTERN}\\s*(ms|milliseconds?|s|secs?|seconds?)$`, 'i');
+const TIME_QUANTITY = new RegExp(`^${NUMBER_PATTERN}\\s*(ms|s)$`);
 const PERCENTAGE = new RegExp(`^${NUMBER_PATTERN}\\s*%$`);
 const BYTE_QUANTITY = new RegExp(`^${NUMBER_PATTERN}\\s*([kKMGT])(i?)B?$`);
 const MILLICORES = new RegExp(`^${NUMBER_PATTERN}m$`);
 
 /**
  * Parses a threshold such as `5%` or `500ms`, and converts it to the unit that the query returns. Returns null if the
- * text is not a number, or if the query's unit is ambiguous.
+ * text is not such a threshold, or if the query's unit is ambiguous.
  */
 export const parseThresholdInQueryUnit = (key: string, text: string, metric: MapTree): number | null => {
-  if (PLAIN_NUMBER.test(text)) return Number(text);
-  if (DECIMAL_COMMA_NUMBER.test(text)) return Number(text.replace(',', '.'));
-  const comparedNumber = getOwnValue(COMPARISON_BY_KEY, key)?.exec(text)?.[1];
-  if (comparedNumber !== undefined) return Number(comparedNumber);
   const quantity = parseThresholdQuantity(text);
   if (quantity === null) return null;
   if (key === 'bound' && quantity.dimension === 'time' && getScalarText(metric, 'preset') !== '') return quantity.value;
@@ -46,7 +33,7 @@ export interface ThresholdQuantity {
 /** Parses a number with a unit: `5%`, `500ms`, or a Kubernetes resource quantity such as `512Mi` or `500m`. */
 export const parseThresholdQuantity = (text: string): ThresholdQuantity | null => {
   const [, time, unit = ''] = TIME_QUANTITY.exec(text) ?? [];
-  if (time !== undefined) return { dimension: 'time', value: Number(time) / (/^m/i.test(unit) ? 1000 : 1) };
+  if (time !== undefined) return { dimension: 'time', value: Number(time) / (unit === 'ms' ? 1000 : 1) };
   const [, count, prefix = '', binarySuffix] = BYTE_QUANTITY.exec(text) ?? [];
   const power = 'KMGT'.indexOf(prefix.toUpperCase()) + 1;
   if (count !== undefined) return { dimension: 'bytes', value: Number(count) * (binarySuffix ? 1024 : 1000) ** power };

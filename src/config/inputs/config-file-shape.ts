@@ -30,10 +30,13 @@ export interface RawSchemaIssue {
   readonly input?: unknown;
 }
 
+const isQuotedLiteral = (value: unknown): boolean =>
+  typeof value === 'string' && /^(?:-?\d+(?:\.\d+)?|true|false)$/.test(value);
+
 const createTypeErrorFormatter =
   (expectation: string) =>
   ({ input }: RawSchemaIssue): string =>
-    `Expected ${expectation}, got ${describeActualValue(input)}`;
+    `Expected ${expectation}, got ${describeActualValue(input)}${isQuotedLiteral(input) ? '. Remove the quotes' : ''}`;
 
 const formatDurationTypeError = ({ input }: RawSchemaIssue): string =>
   typeof input === 'number'
@@ -59,7 +62,8 @@ const formatStringTypeError = ({ input }: RawSchemaIssue): string => {
 const buildStringSchema = () => z.string({ error: formatStringTypeError });
 const buildDurationSchema = () =>
   z.string({ error: formatDurationTypeError }).meta({ pattern: DURATION_PATTERN, examples: ['60s', '5m', '1h30m'] });
-const buildNumberSchema = () => z.number({ error: createTypeErrorFormatter("a number in the metric's unit") });
+const buildNumberSchema = () =>
+  z.number({ error: createTypeErrorFormatter("a number in the metric's unit, such as `0.5`") });
 const buildBooleanSchema = () => z.boolean({ error: createTypeErrorFormatter('`true` or `false`') });
 const buildEnumSchema = <const Values extends readonly [string, ...string[]]>(values: Values) =>
   z.enum(values, {
@@ -270,7 +274,7 @@ const STEPS_SCHEMA = z
       },
       { error: createTypeErrorFormatter('a step such as `{weight: 5, interval: 60s}`') },
     ),
-    { error: createTypeErrorFormatter('a list of steps') },
+    { error: createTypeErrorFormatter('a list of steps such as `- { weight: 5, interval: 60s }`') },
   )
   .min(1, { error: '`steps` is empty' });
 

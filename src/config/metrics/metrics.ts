@@ -4,6 +4,7 @@ import { LOGS_PRESET } from '../../base/model/logs.ts';
 import type { ConfiguredMetric, CountedSpec } from '../../base/model/metric-spec.ts';
 import { PODS_METRIC_NAME } from '../../base/model/pod-health.ts';
 import { SIGNALS } from '../../base/model/signals.ts';
+import { getOwnValue } from '../../base/util/shape.ts';
 import {
   attachMetricEndpoint,
   copyExternalKeyToQuery,
@@ -31,32 +32,16 @@ import { readErrorRateLimits, readQueryThresholds, reportMissingLatencyBound } f
 /** Maps alternative names of routers, frameworks and instrumentation to the preset that covers them. */
 const PRESET_ALIASES: Readonly<Record<string, string>> = {
   'ingress-nginx': 'nginx',
-  'nginx-ingress': 'nginx',
-  opentelemetry: 'otel',
-  otlp: 'otel',
   'spring-boot': 'http',
   micrometer: 'http',
   grpc: 'http',
-  spring: 'http',
-  springboot: 'http',
-  rack: 'frameworks',
   rails: 'frameworks',
   django: 'frameworks',
   flask: 'frameworks',
   starlette: 'frameworks',
-  echo: 'frameworks',
-  gin: 'frameworks',
-  axum: 'frameworks',
-  ktor: 'frameworks',
 };
 
-/** Returns the canonical, lowercase name of the preset that the user wrote. */
-const resolvePresetAlias = (text: string): string => {
-  const lowerCaseName = text.trim().toLowerCase();
-  return Object.hasOwn(PRESET_ALIASES, lowerCaseName)
-    ? (PRESET_ALIASES[lowerCaseName] ?? lowerCaseName)
-    : lowerCaseName;
-};
+const resolvePresetAlias = (text: string): string => getOwnValue(PRESET_ALIASES, text.trim()) ?? text.trim();
 
 const MAX_METRIC_NAME_LENGTH = 80;
 const MAX_UNIT_LENGTH = 16;

@@ -56,17 +56,13 @@ const readWorkflowOrJobChecks = (
   });
 };
 
-/** Reads a workflow's file name, such as `smoke-test.yml`. A leading `.github/workflows/` is accepted and removed. */
 const readWorkflowFileName = (text: string, place: SourcePosition, { report }: ConfigReader): string => {
-  const file = text.replace(/^(?:\.?\/)?\.github\/workflows\//, '');
-  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file))
-    report(place, `${quoteUserValue(text)} is not a workflow${suggestWorkflowFileFix(text)}`);
-  return file;
-};
-
-const suggestWorkflowFileFix = (text: string): string => {
-  if (/\/\.github\/workflows\/|@/.test(text)) return ' in this repository. Use only its file name';
-  return '. Use the name of a file in `.github/workflows`, such as `smoke-test.yml`';
+  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(text))
+    report(
+      place,
+      `${quoteUserValue(text)} is not the name of a file in \`.github/workflows\`. Use only the name, such as \`smoke-test.yml\``,
+    );
+  return text;
 };
 
 const DEFAULT_HTTP_TIMEOUT_MS: Ms = 5 * MS_PER_SECOND;
@@ -111,7 +107,7 @@ const reportInvalidCheckKeys = (tree: MapTree, { report }: ConfigReader): void =
   const presentKinds = listKindKeysInCheckEntry(tree);
   const checkKind = presentKinds.at(-1) ?? 'path';
   if (presentKinds.length === 0 && !hasMisspeltKey(tree, CHECK_KINDS, CHECK_KEYS))
-    report(tree.place, 'A check needs `path`, `workflow` or `job`');
+    report(tree.place, 'A check needs `path`, `workflow` or `job`, as in `{ path: /healthz, status: 200 }`');
   if (presentKinds.length > 1)
     report(tree.place, `${presentKinds.map(quoteUserValue).join(' and ')} cannot be combined. Use one per check`);
   for (const { key, place } of tree.entries) {
@@ -126,7 +122,7 @@ const reportInvalidCheckKeys = (tree: MapTree, { report }: ConfigReader): void =
 
 const readHttpCheck = (tree: MapTree, reader: ConfigReader): SmokeCheck => {
   const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
-  if (tree.warning !== undefined) reader.warn('check-head-as-get', tree.warning);
+
   const path = getScalar('path');
   const body = getScalar('body');
   if (body !== null && (body.text === '' || body.text.length > MAX_BODY_LENGTH))
@@ -142,17 +138,17 @@ const readHttpCheck = (tree: MapTree, reader: ConfigReader): SmokeCheck => {
 };
 
 const readHttpCheckPath = (path: string, place: SourcePosition, { report }: ConfigReader): string => {
-  if (!isSafePodProxyPath(path))
-    report(place, `${quoteUserValue(path)} is not an HTTP path${suggestCheckPathFix(path)}`);
+  if (!isSafePodProxyPath(path)) report(place, describeInvalidCheckPath(path));
   return path;
 };
 
-const suggestCheckPathFix = (path: string): string => {
-  if (/^[^/]+\.ya?ml$/.test(path)) return `. For a workflow, use \`workflow: ${path.slice(0, 80)}\``;
-  if (/^[\w./-]{1,80}\.ya?ml$/.test(path) && !path.includes('workflows/')) return `. For a Job, use \`job: ${path}\``;
-  const [, urlPath = '/'] = /^https?:\/\/[^/]+(\/.*)?$/i.exec(path) ?? [];
-  if (/^https?:/i.test(path)) return `. Checks go directly to the canary pods, so use ${quoteUserValue(urlPath)}`;
-  return isSafePodProxyPath(`/${path}`) ? `. Did you mean ${quoteUserValue(`/${path}`)}?` : ', such as `/healthz`';
+/** Only a plain word is quoted, because a URL or a curl command may hold credentials. */
+const describeInvalidCheckPath = (path: string): string => {
+  if (/^[\w./-]+\.ya?ml$/.test(path))
+    return `${quoteUserValue(path)} is not an HTTP path. Name the file with \`workflow:\` or \`job:\``;
+  if (/^[\w-]+$/.test(path))
+    return `${quoteUserValue(path)} is not an HTTP path. Did you mean ${quoteUserValue(`/${path}`)}?`;
+  return 'The check is not an HTTP path. Write `/healthz` or `{ path: /healthz, port: 8080 }`, without a method or host';
 };
 
 /**

@@ -1,7 +1,6 @@
 // Reads `allow`, `copy` and `promote-at`.
 
 import { type ClusterOptionsSpec, COPIED_KINDS, type CopiedKind } from '../../base/model/spec.ts';
-import { getOwnValue } from '../../base/util/shape.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getValidInput, readInputAsOneOf } from '../reader/fields.ts';
 import { splitOnCommasAndLines, type TextPart } from '../text/tree.ts';
@@ -11,15 +10,6 @@ import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 // `NetworkPolicy/deny-all`. With `delete:` in front, it permits the deletion of that object.
 const ALLOW_ENTRY = /^(?:delete:(?=.*\/))?[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
 
-/** The short names of policy kinds, as listed by `kubectl api-resources`. */
-const KIND_SHORT_NAMES: Readonly<Record<string, string>> = {
-  netpol: 'networkpolicy',
-  pdb: 'poddisruptionbudget',
-  smon: 'servicemonitor',
-  pmon: 'podmonitor',
-  dr: 'destinationrule',
-};
-
 export const readAllowCopyAndPromoteAtInputs = (reader: ConfigReader): ClusterOptionsSpec => ({
   allow: readListInput(reader, 'allow', (part) => readAllowEntry(reader, part)),
   copiedKinds: readListInput(reader, 'copy', (part) => parseKindInCopyInput(reader, part)),
@@ -27,9 +17,7 @@ export const readAllowCopyAndPromoteAtInputs = (reader: ConfigReader): ClusterOp
 });
 
 const readAllowEntry = (reader: ConfigReader, part: TextPart): string | null => {
-  // An `allow` entry may also be pasted in the form that error messages use: `NetworkPolicy "deny-all"`.
-  const text = part.text.replace(/^([A-Za-z]+)\s+"?([^"\s]+)"?$/, '$1/$2');
-  if (ALLOW_ENTRY.test(text)) return text;
+  if (ALLOW_ENTRY.test(part.text)) return part.text;
   reader.report(
     part.place,
     `Invalid \`allow\` entry ${quoteUserValue(part.text)}. Use the value shown in the pre-flight error, such as \`NetworkPolicy/deny-all\` or \`drift\``,
@@ -44,12 +32,7 @@ const readPromoteAt = (reader: ConfigReader): ClusterOptionsSpec['promoteAt'] =>
 };
 
 const parseKindInCopyInput = (reader: ConfigReader, { text, place }: TextPart): CopiedKind | null => {
-  const lowerCaseText = text.toLowerCase();
-  const singularName =
-    getOwnValue(KIND_SHORT_NAMES, lowerCaseText) ?? lowerCaseText.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
-  const kind = COPIED_KINDS.find(
-    (candidate) => candidate.toLowerCase() === singularName || candidate.toLowerCase() === lowerCaseText,
-  );
+  const kind = COPIED_KINDS.find((candidate) => candidate.toLowerCase() === text.toLowerCase());
   if (kind === undefined)
     reader.report(
       place,

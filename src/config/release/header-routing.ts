@@ -8,15 +8,10 @@ import { type BasisPoints, ok, problem, type Result } from '../../base/util/unit
 import { type ConfigReader, getValidInput, locateInput, readOptionalDurationInput } from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
-/** Matches `header x-canary=always`, and also the HTTP or YAML style `header: x-canary: always`. */
-const HEADER_ROUTING_SYNTAX = /^(?:(header|cookie)\b\s*:?\s*)?([^\s:=]+)\s*(?:[:=]\s*(.+))?$/i;
+/** Matches `header x-canary=always` and `cookie canary=always`. */
+const HEADER_ROUTING_SYNTAX = /^(header|cookie)\s+([^\s:=]+)=(.+)$/;
 /** Matches `header x-plan prefix beta-` and `header user-agent regex .*Firefox.*`. */
-const PATTERN_SYNTAX = /^(header|cookie)\b\s*:?\s*([^\s:=]+)\s+(prefix|regex)(?::?\s+(.*))?$/is;
-/**
- * The value that `preview` and `match` look for in a header or cookie if the user gives none. ingress-nginx expects
- * `always`, so the same default is used for every router.
- */
-const DEFAULT_ROUTING_VALUE = 'always';
+const PATTERN_SYNTAX = /^(header|cookie)\s+([^\s:=]+)\s+(prefix|regex)(?:\s+(.*))?$/s;
 const HEADER_ROUTING_FORMAT_HINT =
   'Use `header x-canary=always`, `cookie canary=always`, `header NAME prefix TEXT` or `header NAME regex PATTERN`';
 /**
@@ -39,7 +34,7 @@ const BROWSER_HEADERS = ['accept-encoding', 'accept-language', 'referer', 'user-
 
 const parseExactMatch = (kind: HeaderRouting['kind'], name: string, value: string): Result<HeaderRouting, string> => {
   if (kind === 'header' && name.toLowerCase() === 'cookie')
-    return problem(`To match a cookie, use \`cookie ${value === DEFAULT_ROUTING_VALUE ? 'canary' : value}=always\``);
+    return problem('To match a cookie, use `cookie NAME=VALUE`');
   if (!ROUTING_VALUE_PATTERN.test(value))
     return problem(
       `The value ${quoteUserValue(value)} may only contain letters, digits, \`-\` and \`_\`. ${HEADER_ROUTING_FORMAT_HINT}`,
@@ -69,13 +64,13 @@ export const parseHeaderRoutingInput = (text: string): Result<HeaderRouting, str
   const [, kindWord, name = ''] = patternParts ?? exactParts ?? [];
   if (kindWord === undefined)
     return problem(`${quoteUserValue(text)} is not a header or cookie match. ${HEADER_ROUTING_FORMAT_HINT}`);
-  const kind = kindWord.toLowerCase() === 'cookie' ? 'cookie' : 'header';
+  const kind = kindWord === 'cookie' ? 'cookie' : 'header';
   if (!ROUTING_NAME_PATTERN.test(name))
     return problem(`${quoteUserValue(name)} is not a valid ${kind} name. ${HEADER_ROUTING_FORMAT_HINT}`);
   if (kind === 'header' && RESERVED_HEADERS.includes(name.toLowerCase()))
     return problem(`The header ${quoteUserValue(name)} is reserved. Use a dedicated one, such as \`x-canary\``);
-  if (patternParts === null) return parseExactMatch(kind, name, exactParts?.[3] ?? DEFAULT_ROUTING_VALUE);
-  const type = patternParts[3]?.toLowerCase() === 'prefix' ? 'prefix' : 'regex';
+  if (patternParts === null) return parseExactMatch(kind, name, exactParts?.[3] ?? '');
+  const type = patternParts[3] === 'prefix' ? 'prefix' : 'regex';
   return parsePatternMatch(kind, name, { type, text: patternParts[4] ?? '' });
 };
 

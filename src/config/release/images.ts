@@ -1,91 +1,21 @@
 import { getImageRepository, normalizeImageName } from '../../base/kube/image-name.ts';
 import type { ImageChange } from '../../base/model/spec.ts';
-import {
-  findImageProblem,
-  findImageWarning,
-  isImageReference,
-  lowerCaseImageRepository,
-  STRINGIFIED_ARRAY_OR_OBJECT,
-} from '../hints/image.ts';
-import { findObjectNameProblem, isDnsLabel } from '../text/names.ts';
-import { stripSurroundingQuotes } from '../text/quotes.ts';
+import { findImageProblem, findImageWarning, lowerCaseImageRepository } from '../hints/image.ts';
+import { findObjectNameProblem } from '../text/names.ts';
 import type { ConfigReporter, ReportError } from '../text/reporter.ts';
 import { splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
 
-/** Matches the URL schemes that skopeo, Helm, pod status and the ECR login put before an image. */
-const IMAGE_SCHEME_PREFIX = /^(?:https?|docker|docker-pullable|oci):\/\/(?=[^/])/;
-
-/**
- * Fixes a digest whose `sha256:` prefix is doubled or missing, or that is joined with `:` instead of `@`. This is
- * common because a build step's `digest` output already includes the prefix:
- * https://github.com/docker/build-push-action/issues/461
- */
-const fixDigestSyntax = (image: string): string =>
-  isImageReference(image) ? image : image.replace(/(?:@|[:@](?:sha256:)+)([0-9a-f]{64})$/, '@sha256:$1');
-
-/**
- * Matches a JSON object, which is how builders such as Skaffold print the images that they built:
- * https://github.com/GoogleContainerTools/skaffold/issues/1153
- */
-const JSON_OBJECT = /^\s*\{\s*"[^"\n]*"\s*:\s*[[{]/;
-const JSON_OBJECT_MESSAGE =
-  'This is a JSON object, not an image. Extract the image with `fromJSON(…)` in the expression, or with `jq -r` beforehand';
-
-/**
- * Explains why the text before `=` is not a container name. Users often paste `kubectl set image` arguments, such as
- * `deployment/web web=IMAGE`.
- */
-const describeInvalidContainerName = (container: string, image: string): string => {
-  // Kustomize's image syntax has the old image before `=`, where a container name is expected here:
-  // https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/images/
-  if (/^[\w.:-]+(?:\/[\w.:-]+)+$/.test(container) && !/^deploy(?:ments?)?(?:\.apps)?\//i.test(container))
-    return `${quoteUserValue(container)} is not a container name. Unlike in Kustomize, the part before \`=\` names a container, not the old image. Use just ${quoteUserValue(image)}`;
-  const lastWord = container.split(/\s+/).at(-1) ?? '';
-  return /\b(?:deploy(?:ments?)?|image)\b.*\s/i.test(container) && isDnsLabel(lastWord)
-    ? `${quoteUserValue(`${container}=${image}`)} includes \`kubectl\` arguments. Use ${quoteUserValue(`${lastWord}=${image}`)}`
-    : `Invalid container name. ${findObjectNameProblem(container, 'label')}`;
-};
-
 const readImageEntry = (part: TextPart, report: ReportError): ImageChange | null => {
   const equalsIndex = part.text.indexOf('=');
-  const prefix = equalsIndex < 0 ? '' : part.text.slice(0, equalsIndex).trim();
-  // kubectl's `*=IMAGE` for all containers is treated like a bare image, so the container is detected automatically.
-  const container = equalsIndex < 0 || prefix === '*' ? null : prefix;
-  const rawImage = stripSurroundingQuotes(part.text.slice(equalsIndex + 1))
-    .trim()
-    .replace(IMAGE_SCHEME_PREFIX, '');
-  const image = STRINGIFIED_ARRAY_OR_OBJECT.test(rawImage)
-    ? rawImage
-    : lowerCaseImageRepository(fixDigestSyntax(rawImage));
-  const containerError =
-    container === null || isDnsLabel(container) ? null : describeInvalidContainerName(container, image);
+  const container = equalsIndex < 0 ? null : part.text.slice(0, equalsIndex).trim();
+  const image = lowerCaseImageRepository(part.text.slice(equalsIndex + 1).trim());
+  const containerError = container === null ? null : findObjectNameProblem(container, 'label');
   const imageError = findImageProblem(image);
-  if (containerError !== null) report(part.place, containerError);
+  if (containerError !== null)
+    report(part.place, `Invalid container name. Write one \`container=image\` per line. ${containerError}`);
   if (imageError !== null) report(part.place, imageError);
   return containerError === null && imageError === null ? { container, image } : null;
-};
-
-/**
- * Rewrites the map style `web: ghcr.io/acme/web:1` as `web=ghcr.io/acme/web:1`. A registry's port does not match,
- * because no space follows its colon.
- */
-const toContainerEqualsImageSyntax = ({ text, place }: TextPart): TextPart => ({
-  text: text.replace(/^([a-z0-9-]+):\s+(?=\S+$)/, '$1='),
-  place,
-});
-
-/**
- * Splits several images on one line, such as kubectl's `web=IMAGE proxy=IMAGE` or space-separated tags. The line is
- * split only if every piece is a complete image reference.
- */
-const splitSpaceSeparatedImages = (part: TextPart): readonly TextPart[] => {
-  const pieces = part.text.split(/\s+/);
-  const hasContainerNames = pieces.every((piece) => piece.includes('='));
-  const isCompleteImage = (piece: string): boolean =>
-    piece.includes(hasContainerNames ? '=' : '/') &&
-    isImageReference(piece.replace(/^[a-z0-9-]+=/, hasContainerNames ? '' : '='));
-  return pieces.length > 1 && pieces.every(isCompleteImage) ? pieces.map((text) => ({ ...part, text })) : [part];
 };
 
 /**
@@ -96,11 +26,7 @@ export const readImageInput = (
   tree: Tree,
   { report, warn }: Pick<ConfigReporter, 'report' | 'warn'>,
 ): readonly ImageChange[] | null => {
-  if (tree.kind === 'scalar' && JSON_OBJECT.test(tree.text)) {
-    report(tree.place, JSON_OBJECT_MESSAGE);
-    return null;
-  }
-  const parts = splitOnCommasAndLines(tree).map(toContainerEqualsImageSyntax).flatMap(splitSpaceSeparatedImages);
+  const parts = splitOnCommasAndLines(tree);
   if (parts.length === 0) {
     report(tree.place, 'The image is empty');
     return null;

@@ -33,7 +33,7 @@ import { readCheckTimeout, readExpectedStatusCode, readPortAndScheme } from './c
 const DEFAULT_TOTAL_RATE = 5;
 
 const readLoadMethod = (node: ScalarTree | null, { report }: ConfigReader): LoadMethod => {
-  const text = node?.text.trim().toUpperCase() ?? 'GET';
+  const text = node?.text.trim() ?? 'GET';
   const method = LOAD_METHODS.find((candidate) => candidate === text);
   if (node !== null && method === undefined)
     report(node.place, `Unsupported method ${quoteUserValue(node.text)}${suggestClosestName(text, LOAD_METHODS)}`);
@@ -49,7 +49,7 @@ const findLoadPathProblem = (path: string): string | null => {
     return '`path` cannot be a URL. Use only its path, and set `load-url` to send it to that host';
   return isSafePodProxyPath(path)
     ? null
-    : '`path` is not an HTTP path such as `/api/orders?limit=1`. Percent-encode special characters';
+    : '`path` is not an HTTP path such as `/api/orders?limit=1`. Percent-encode special characters, and write a method as `{ path: /cart, method: POST }`';
 };
 
 const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReader): LoadRequest => {

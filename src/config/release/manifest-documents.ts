@@ -41,7 +41,7 @@ export interface ParsedManifestFile {
   readonly issues: readonly ConfigFinding[];
 }
 
-type ManifestParseHelpers = Pick<ConfigReader, 'warn' | 'findConversions'>;
+type ManifestParseHelpers = Pick<ConfigReader, 'findConversions'>;
 type DocumentsResult = Result<readonly ManifestDocument[], ManifestParseError>;
 
 /** Returns the Kubernetes objects in all of a file's YAML documents, including the items of Lists. Never throws. */
@@ -53,7 +53,7 @@ export const parseManifestObjects = (file: string, text: string, helpers: Manife
   if (text.length > MAX_TEXT_BYTES) return reject('The file is larger than 1 MiB');
   if (/^STATUS: /m.test(text) && /^MANIFEST:/m.test(text))
     return reject("This is Helm's status output. Use the output of `helm template` or `helm get manifest`");
-  const documents = parseManifestWithFallbacks(file, text, helpers);
+  const documents = parseManifestWithConversions(text, helpers);
   if (!documents.ok) return reject(describeManifestParseError(documents.problem, text), documents.problem);
   const [duplicate] = documents.value.flatMap(findHarmfulDuplicateKeys);
   if (duplicate !== undefined) {
@@ -75,26 +75,11 @@ const parseYamlDocuments = (text: string, fallbackJsonByText?: Conversions): Doc
   return ok(documents);
 };
 
-/**
- * Parses a manifest. If that fails, it retries with non-breaking spaces replaced, because YAML copied from a web page
- * may be indented with them. This is a last resort, because a value may contain them on purpose.
- */
-const parseManifestWithFallbacks = (
-  file: string,
-  text: string,
-  { warn, findConversions }: ManifestParseHelpers,
-): DocumentsResult => {
+/** Parses a manifest. Rare YAML forms are left to kubectl or Helm, whose output `findConversions` has. */
+const parseManifestWithConversions = (text: string, { findConversions }: ManifestParseHelpers): DocumentsResult => {
   const plainResult = parseYamlDocuments(text);
-  if (plainResult.ok) return plainResult;
-  const conversions = findConversions(text);
-  const convertedResult = conversions === undefined ? plainResult : parseYamlDocuments(text, conversions);
-  if (convertedResult.ok || convertedResult.problem.kind === 'unsupported' || !text.includes('\u00a0'))
-    return convertedResult;
-  warn(
-    'manifest-non-breaking-spaces',
-    `${quoteUserValue(file)} has non-breaking spaces (U+00A0); all are read as spaces, in values too. Replace them in the file`,
-  );
-  return parseYamlDocuments(text.replaceAll('\u00a0', ' '));
+  const conversions = plainResult.ok ? undefined : findConversions(text);
+  return conversions === undefined ? plainResult : parseYamlDocuments(text, conversions);
 };
 
 const describeManifestParseError = ({ kind, message }: ManifestParseError, text: string): string => {

@@ -67,8 +67,7 @@ const GITHUB_USERNAME = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 
 const findUsernameProblem = (rawText: string, login: string): string | null => {
   if (GITHUB_USERNAME.test(login)) return null;
-  if (login === '')
-    return rawText === '' ? 'A username is missing between two commas' : 'A username is missing after `@`';
+  if (login === '') return 'A username is missing between two commas';
   if (login.includes('/')) return `${quoteUserValue(rawText)} is a team. List its members' usernames instead`;
   if (login.endsWith('[bot]')) return `${quoteUserValue(rawText)} is a GitHub App. Only users can approve`;
   if (/^[a-z0-9_-]+(?:\s+@?[a-z0-9_-]+)+$/.test(login))
@@ -77,7 +76,7 @@ const findUsernameProblem = (rawText: string, login: string): string | null => {
 };
 
 const readApproverUsername = (part: TextPart, report: ReportError): string | null => {
-  const login = part.text.replace(/^@/, '').toLowerCase();
+  const login = part.text.toLowerCase();
   const error = findUsernameProblem(part.text, login);
   if (error !== null) report(part.place, error);
   return error === null ? login : null;

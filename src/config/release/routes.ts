@@ -1,7 +1,6 @@
 import { CROSS_NAMESPACE_GROUPS } from '../../base/kube/cross-namespace.ts';
 import type { ProviderKind } from '../../base/model/provider-kind.ts';
 import type { RouteChoice } from '../../base/model/spec.ts';
-import { getOwnValue } from '../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { findObjectNameProblem } from '../text/names.ts';
 import type { ReportError } from '../text/reporter.ts';
@@ -22,7 +21,7 @@ export interface AdapterCatalog {
 export interface RouteKind {
   /** The Kubernetes kind, such as `HTTPRoute`. */
   readonly kind: string;
-  readonly plural: string;
+
   /** The kind's API group, such as `gateway.networking.k8s.io`. */
   readonly group: string;
   /**
@@ -47,21 +46,10 @@ interface ParsedRoute {
   readonly routerName: string;
 }
 
-/** The short names of route kinds, as listed by `kubectl api-resources`. */
-const KIND_SHORT_NAMES: Readonly<Record<string, string>> = { ing: 'ingress', vs: 'virtualservice' };
-
-/**
- * Finds the route kinds that match a router's alias, or a name in kubectl's format, such as
- * `virtualservice.networking.istio.io` or `virtualservice.v1.networking.istio.io`.
- */
-const findRouteKindsByName = (rawKind: string, { routeKinds }: AdapterCatalog): readonly RouteKind[] => {
-  const word =
-    getOwnValue(KIND_SHORT_NAMES, rawKind) ?? rawKind.replace(/^([a-z]+)\.v\d+(?:(?:alpha|beta)\d+)?\./, '$1.');
+/** Finds the route kinds that have this lowercase word as an alias, or else as their Kubernetes kind. */
+const findRouteKindsByName = (word: string, { routeKinds }: AdapterCatalog): readonly RouteKind[] => {
   const aliasMatches = routeKinds.filter(({ aliases }) => aliases.includes(word));
-  if (aliasMatches.length > 0) return aliasMatches;
-  return routeKinds.filter(({ kind, plural, group }) =>
-    [kind.toLowerCase(), plural].some((name) => word === name || word === `${name}.${group}`),
-  );
+  return aliasMatches.length > 0 ? aliasMatches : routeKinds.filter(({ kind }) => kind.toLowerCase() === word);
 };
 
 /** These `route` values act on the Service or the pods directly, so they take no object name. */
@@ -101,9 +89,9 @@ const resolveRouteKind = (
   const unsupportedRoute = catalog.unsupportedRoutes.find(({ aliases }) => aliases.includes(word));
   const kinds = findRouteKindsByName(word, catalog);
   const [kind, ...otherKinds] = kinds;
-  // A `route` word that is a common mistake is rejected with advice, unless it is a supported alias or includes an API
-  // group. For example, a bare `service` is rejected as the core Service, not read as a Knative Service.
-  const isExplicitKind = kind !== undefined && (kind.aliases.includes(word) || word.includes('.'));
+  // A `route` word that is a common mistake is rejected with advice, unless it is a supported alias. For example,
+  // `service` is rejected as the core Service, not read as a Knative Service.
+  const isExplicitKind = kind?.aliases.includes(word) === true;
   if (unsupportedRoute !== undefined && !isExplicitKind)
     return problem(`${quoteUserValue(word)} is not a supported route: ${unsupportedRoute.advice}`);
   if (kind === undefined) return problem(describeUnknownRouteKind(word, catalog));
@@ -113,12 +101,6 @@ const resolveRouteKind = (
   // the cluster.
   const genericKind = kind.kind.toLowerCase();
   return ok({ ...kind, aliases: [genericKind], routerName: genericKind });
-};
-
-/** Rewrites kubectl's `httproute web` and the YAML style `httproute: web` as `httproute/web`. */
-const normaliseKindNameSeparator = (text: string, catalog: AdapterCatalog): string => {
-  const [, kind = '', name = ''] = /^([\w.]+)(?::\s*|\s+)([^\s:/]+)$/.exec(text) ?? [];
-  return findRouteKindsByName(kind.toLowerCase(), catalog).length > 0 ? `${kind}/${name}` : text;
 };
 
 /** Builds the error for a `route` that names only a kind or a router, and shows the expected `KIND/NAME` form. */
@@ -165,13 +147,11 @@ const describeRouteInputWithoutSlash = (text: string, word: string, catalog: Ada
   const isName = findObjectNameProblem(text, 'subdomain') === null && !resemblesRouteKind(word, catalog);
   const explanation = isName ? `${quoteUserValue(text)} is missing the kind before the name` : kind.problem;
   const example = quoteUserValue(`httproute/${isName ? text : 'checkout'}`);
-  return `${explanation}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\``;
+  return `${explanation}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\`${isName ? '. Without `route`, it is discovered' : ''}`;
 };
 
 const readRouteEntry = (part: TextPart, catalog: AdapterCatalog, report: ReportError): ParsedRoute | null => {
-  const [kindText = '', name, ...extraSegments] = normaliseKindNameSeparator(part.text, catalog)
-    .split('/')
-    .map((piece) => piece.trim());
+  const [kindText = '', name, ...extraSegments] = part.text.split('/').map((piece) => piece.trim());
   const word = kindText.toLowerCase();
   if (parseReplicasOrSelectorRoute(word) !== undefined) {
     report(part.place, `${quoteUserValue(word)} takes no name and cannot be combined with other routes`);

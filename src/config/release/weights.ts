@@ -6,7 +6,6 @@ import type { TextPart } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 const WEIGHT_SYNTAX = /^(\d{1,6})(?:\.(\d+))?\s*%?$/;
-const WEIGHTS_WITHOUT_COMMAS = /^[\d.]+%?(?:(?: +|\s*(?:;|->|→)\s*)[\d.]+%?)+$/;
 
 /** Formats a weight in basis points as users write it in the inputs, such as `5` or `12.5`. */
 export const formatWeightInput = (weight: BasisPoints): string => String(weight / 100);
@@ -44,23 +43,12 @@ export const findWeightOrderProblem = (weights: readonly BasisPoints[]): string 
   return `Weights must increase, but are ${quoteUserValue(weightsText)}. Did you mean ${quoteUserValue(sorted.map(formatWeightInput).join(', '))}?`;
 };
 
-/**
- * Splits weights that are separated by spaces, semicolons or arrows, such as `5 20 50`. This only applies if the list
- * has no commas.
- */
-const splitWeightsWithoutCommas = (parts: readonly TextPart[]): readonly TextPart[] => {
-  const [firstPart, ...otherParts] = parts;
-  if (firstPart === undefined || otherParts.length > 0 || !WEIGHTS_WITHOUT_COMMAS.test(firstPart.text)) return parts;
-  return firstPart.text.split(/\s*(?:;|->|→)\s*| +/).map((text) => ({ text, place: firstPart.place }));
-};
-
 /** Parses a list of weights. Reports every error, and returns null if there is any. */
 export const readWeightList = (
-  rawParts: readonly TextPart[],
+  parts: readonly TextPart[],
   place: TextPart['place'],
   report: ReportError,
 ): readonly BasisPoints[] | null => {
-  const parts = splitWeightsWithoutCommas(rawParts);
   if (parts.length === 0) {
     report(place, 'At least one weight is required, such as `5, 10, 20, 50, 80`');
     return null;

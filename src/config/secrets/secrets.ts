@@ -10,12 +10,14 @@ import {
   listBasicAuthSecrets,
   PEM_CERTIFICATE,
 } from '../text/credentials.ts';
-import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { listKubeconfigSecrets } from './kubeconfig-secrets.ts';
 
 const MIN_SECRET_LENGTH = 3;
 
 type Inputs = Readonly<Record<string, string>>;
+
+/** A secret that was stored with its quotes is also masked without them. */
+const stripSurroundingQuotes = (text: string): string => text.replace(/^["'`“‘](.*)["'`”’]$/s, '$1').trim();
 
 /** Lists the parts of a header to mask: its value with and without quotes, and the credentials after a scheme. */
 const listHeaderSecrets = ({ name, value }: HeaderLine): readonly string[] => {

@@ -12,14 +12,7 @@ export const MS_PER_HOUR = 60 * MS_PER_MINUTE;
  */
 export const MAX_DURATION_MS: Ms = 120 * MS_PER_HOUR;
 
-/** The longer spellings of each time unit that inputs accept. */
-const UNIT_SPELLINGS = {
-  d: /^days?$/,
-  h: /^(?:hrs?|hours?)$/,
-  m: /^(?:mins?|minutes?)$/,
-  s: /^(?:secs?|seconds?)$/,
-  ms: /^(?:msecs?|milliseconds?)$/,
-};
+/** Units that are out of order, as in `30s1h`, are probably a typo. */
 const UNITS_IN_ORDER = /^(?:[\d.]+d)?(?:[\d.]+h)?(?:[\d.]+m)?(?:[\d.]+s)?(?:[\d.]+ms)?$/;
 const SUB_SECOND_DURATION = /^[\d.]+\s*(?:ms|us|µs|ns)$/;
 
@@ -38,11 +31,11 @@ export const formatDurationInput = (duration: Ms): string => {
 };
 
 /**
- * Parses `60s`, `5m`, `1h30m`, `60 s`, `1 min` or `0.5h` to milliseconds. A bare number is rejected, because a wrong
+ * Parses a duration such as `60s`, `1h30m` or `0.5h` to milliseconds. A bare number is rejected, because a wrong
  * guess at its unit changes how long a bad version gets traffic.
  */
 export const parseDurationInput = (text: string, minMs: Ms, maxMs: Ms = MAX_DURATION_MS): Result<Ms, string> => {
-  const duration = parseSpelledDuration(text.toLowerCase());
+  const duration = UNITS_IN_ORDER.test(text) ? parseDuration(text) : null;
   if (duration === null || duration % MS_PER_SECOND !== 0) return problem(describeInvalidDuration(text, minMs));
   if (duration < minMs)
     return problem(`${quoteUserValue(text)} is too short. The minimum is \`${formatDurationInput(minMs)}\``);
@@ -58,14 +51,6 @@ export const parseDurationConstant = (text: string): Ms => {
   const duration = parseDuration(text);
   if (duration === null) throw new Error(`Invalid duration in the table of inputs: ${text}`);
   return duration;
-};
-
-/** Returns null if the text is not a duration, or if its units are out of order, as in the likely typo `30s1h`. */
-const parseSpelledDuration = (text: string): Ms | null => {
-  const shortenUnit = (word: string): string =>
-    Object.entries(UNIT_SPELLINGS).find(([, spellings]) => spellings.test(word))?.[0] ?? word;
-  const compactText = text.replace(/(?<=\d)\s*([a-z]+)(?:\s+(?=\d|$))?/g, (_, word: string) => shortenUnit(word));
-  return UNITS_IN_ORDER.test(compactText) ? parseDuration(compactText) : null;
 };
 
 /**

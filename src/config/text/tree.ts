@@ -6,7 +6,6 @@ import {
   isSeq,
   LineCounter,
   type Node,
-  parseAllDocuments,
   parseDocument,
   Scalar,
   type YAMLError,
@@ -19,7 +18,6 @@ import {
   NO_BREAK_SPACE,
   type PasteMistake,
 } from '../../base/kube/manifests/syntax-errors.ts';
-import { stripSurroundingQuotes } from './quotes.ts';
 import { appendKeyPath, quoteUserValue } from './words.ts';
 
 /** The position of a value in the inputs or the config file. Lines and columns start at 1. */
@@ -56,11 +54,6 @@ export interface ListTree {
 export interface MapTree {
   readonly kind: 'map';
   readonly entries: readonly YamlMapEntry[];
-  /**
-   * A warning to show if this map was expanded from a shorthand and something was dropped, such as the `HEAD` in `HEAD
-   * /healthz`.
-   */
-  readonly warning?: string;
   readonly place: SourcePosition;
 }
 
@@ -140,7 +133,7 @@ const splitYamlScalarIntoParts = (tree: ScalarTree, separator: RegExp): readonly
   let offset = 0;
   for (const piece of blankOutComments(tree.text).split(separator)) {
     const start = offset + (piece.length - piece.trimStart().length);
-    parts.push({ text: stripSurroundingQuotes(piece).trim(), place: tree.locateOffset(start) });
+    parts.push({ text: piece.trim(), place: tree.locateOffset(start) });
     offset += piece.length + 1;
   }
   return parts;
@@ -204,22 +197,10 @@ interface YamlParseContext {
 }
 
 /**
- * Text copied from a web page may contain non-breaking spaces, which YAML does not treat as spaces. They are replaced
- * only if parsing fails, because a string may contain them on purpose.
- */
-const replaceNonBreakingSpaces = (text: string): string =>
-  text.includes('\u00a0') && text.length <= MAX_YAML_LENGTH && parseAllDocuments(text).some(hasYamlErrors)
-    ? text.replaceAll('\u00a0', ' ')
-    : text;
-
-const hasYamlErrors = ({ errors }: Document): boolean => errors.length > 0;
-
-/**
  * Parses YAML into a tree with source positions. `file` is the config file's path or the input's name. `root` is the
  * key path of the whole text, such as `metrics` for that input, and is empty for the config file.
  */
-export const parseYaml = (file: string, rawText: string, root: string): ParsedYaml => {
-  const text = replaceNonBreakingSpaces(rawText);
+export const parseYaml = (file: string, text: string, root: string): ParsedYaml => {
   const start: SourcePosition = { file, line: 1, column: 1, path: root };
   const rejectYaml = (message: string): ParsedYaml => ({
     tree: null,

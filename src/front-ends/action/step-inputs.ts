@@ -9,10 +9,8 @@ import {
   isUnknownInputSetInWithBlock,
   listStepInputKeys,
 } from '../../config/inputs/undeclared.ts';
-import { parseInputText } from '../../config/normalise-inputs.ts';
 import type { ConfigResult } from '../../config/result.ts';
 import { createCredentialRedactor } from '../../config/secrets/without-credentials.ts';
-import { toPlainData } from '../../config/text/tree.ts';
 import { getParsedSpec, loadConfiguration, loadConfigurationForControllerMode } from '../bootstrap/configure.ts';
 import { readWorkspaceFile } from '../bootstrap/files/workspace-file.ts';
 import type { Invocation } from '../bootstrap/invocation.ts';
@@ -73,5 +71,4 @@ export const readConfigForPostStep = (run: Invocation): ConfigResult => {
   return loadConfiguration({ ...run, inputs: { ...run.inputs, values } });
 };
 
-export const isMigrateCommand = ({ inputs }: Invocation): boolean =>
-  toPlainData(parseInputText('command', inputs.values['command'] ?? '')) === 'migrate';
+export const isMigrateCommand = ({ inputs }: Invocation): boolean => inputs.values['command']?.trim() === 'migrate';

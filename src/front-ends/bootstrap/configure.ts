@@ -13,7 +13,6 @@ import type { AdapterCatalog } from '../../config/release/routes.ts';
 import type { ConfigResult } from '../../config/result.ts';
 import { findCredentialsInText } from '../../config/text/credentials.ts';
 import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../../config/text/path.ts';
-import { stripSurroundingQuotes } from '../../config/text/quotes.ts';
 import { readWorkspaceFile } from './files/workspace-file.ts';
 import type { Invocation } from './invocation.ts';
 
@@ -36,9 +35,7 @@ const loadConfigFile = ({
     (candidatePath) => readWorkspaceFile(workspace, candidatePath).kind !== 'missing',
   );
   const [path, shadowedFile] =
-    configInput === undefined
-      ? existingPaths
-      : [toWorkspaceRelativePath(stripSurroundingQuotes(configInput), workspace)];
+    configInput === undefined ? existingPaths : [toWorkspaceRelativePath(configInput, workspace)];
   if (path === undefined) return { file: null, issue: null };
 
   const reject = (message: string) => ({
@@ -121,9 +118,7 @@ const loadConfigText = (run: Invocation): RawConfigText => {
   };
   const { manifest } = values;
   const inputs =
-    manifest === undefined
-      ? values
-      : { ...values, manifest: toWorkspaceRelativePath(stripSurroundingQuotes(manifest), workspace) };
+    manifest === undefined ? values : { ...values, manifest: toWorkspaceRelativePath(manifest, workspace) };
   return {
     inputs,
     unknownInputs: unknown,

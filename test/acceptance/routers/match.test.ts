@@ -160,7 +160,7 @@ describe.concurrent('a cohort (`match`)', () => {
   );
 
   test.each([
-    [{ preview: 'header x-canary' }, 'invalid-config', /`match` and `preview` cannot be combined/],
+    [{ preview: 'header x-canary=always' }, 'invalid-config', /`match` and `preview` cannot be combined/],
     [{ match: '' }, 'invalid-config', /`match-for` requires `match`/],
     [{ 'match-for': '6h' }, 'invalid-config', /but `timeout` is/],
     [{ route: 'replicas' }, 'route-unsupported', /cannot match requests by header x-plan.*Supported routers: /s],

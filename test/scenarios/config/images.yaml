@@ -1,11 +1,11 @@
 arguments-of-kubectl:
-  scenario: "`kubectl set image` arguments in `image` are rejected, and the error shows the part to keep"
+  scenario: "`kubectl set image` arguments in `image` are rejected, and the error shows the form"
   source: https://github.com/kodermax/kubectl-aws-eks/issues/33
   with:
     prometheus: "{{store}}"
     image: deployment/web web=registry.example/web:2
   rules: [invalid-image]
-  shows: ["`web=registry.example/web:2`"]
+  shows: ["`container=image`"]
 branch-and-a-variable-as-tags:
   scenario: a tag list that includes `$GITHUB_SHA` is rejected, and the error suggests `github.sha`
   source: https://github.com/RafikFarhad/push-to-gcr-github-action/issues/29
@@ -15,21 +15,21 @@ branch-and-a-variable-as-tags:
   rules: [invalid-image]
   shows: [github.sha]
 branch-as-tag:
-  scenario: a branch name with a slash as the image tag is rejected, and the error suggests a hyphen instead
+  scenario: a branch name with a slash as the image tag is rejected
   source: https://github.com/elgohr/Publish-Docker-Github-Action/issues/22
   with:
     image: ghcr.io/acme/web:feature/cart
   rules: [invalid-image]
-  shows: [feature/cart, feature-cart]
+  shows: [feature/cart]
 builds-of-skaffold:
-  scenario: the JSON output of `skaffold build` as `image` is rejected, with a hint on extracting the image
+  scenario: the JSON output of `skaffold build` as `image` is rejected
   source: https://github.com/GoogleContainerTools/skaffold/issues/1153
   with:
     prometheus: "{{store}}"
     image: '{"builds":[{"imageName":"web","tag":"ghcr.io/acme/web:2"}]}'
     metrics: |
       - preset: auto
-  rules: [invalid-image]
+  rules: [invalid-type]
   shows: [JSON]
 digest-alone:
   scenario: a digest from docker/build-push-action without a repository is rejected
@@ -95,13 +95,13 @@ latest-beside-an-empty-tag:
     image: "ghcr.io/acme/web:latest,ghcr.io/acme/web:"
   rules: [invalid-image]
 list-as-text:
-  scenario: "`image: Array`, which is how GitHub renders a list, is rejected, and the error suggests `toJSON`"
+  scenario: "`image: Array`, which is how GitHub renders a list, is rejected, and the error suggests `join`"
   source: https://github.com/docker/metadata-action/issues/140
   with:
     prometheus: "{{store}}"
     image: Array
-  rules: [invalid-image]
-  shows: [toJSON]
+  rules: [invalid-type]
+  shows: [join(]
 owner-and-name-came-out-empty:
   scenario: an image with an empty owner and repository name is rejected
   source: https://github.com/cloudposse/github-action-docker-build-push/issues/77
@@ -115,23 +115,6 @@ plus-in-the-tag:
     image: ghcr.io/acme/web:0.0.11.dev4+ge10ec06
   rules: [invalid-image]
   shows: ["+"]
-ref-as-tag:
-  scenario: "`refs/tags/v1.5.1` as the image tag is rejected, and the error suggests `v1.5.1`"
-  source: https://github.com/chaintope/tapyrus-core/issues/36
-  with:
-    image: ghcr.io/acme/web:refs/tags/v1.5.1
-  rules: [invalid-image]
-  shows: ["`v1.5.1`"]
-ref-of-a-pull-request-as-tag:
-  scenario: the pull request ref `412/merge` as the image tag is rejected because of its slash
-  source: https://github.com/google-gemini/gemini-cli/pull/9941
-  with:
-    prometheus: "{{store}}"
-    image: acme/web:412/merge
-    metrics: |
-      - preset: auto
-  rules: [invalid-image]
-  shows: [tag, /]
 references-of-ko-for-each-platform:
   scenario: several digests of one image, which ko prints for a multi-platform build, are rejected
   source: https://github.com/slsa-framework/slsa-github-generator/pull/2709
@@ -172,13 +155,6 @@ shell-in-a-tag:
   with:
     image: $ACR_URL/$DEPLOYMENT_NAME:${GITHUB_SHA:0:5}-$(date +%Y-%m-%d)
   rules: [invalid-image]
-slash-before-the-tag:
-  scenario: an image with an extra slash before the tag is rejected, and the error shows the corrected image
-  source: https://github.com/VaultVulp/gp-docker-action/issues/23
-  with:
-    image: ghcr.io/acme/web/:2
-  rules: [invalid-image]
-  shows: ["ghcr.io/acme/web:2"]
 tag-before-an-empty-digest:
   scenario: an image with a tag and an empty digest is rejected
   source: https://github.com/docker/build-push-action/issues/906
@@ -204,13 +180,6 @@ tag-with-a-hyphen-first:
     image: ghcr.io/acme/web:-02e9f5e
   rules: [invalid-image]
   shows: ["-02e9f5e"]
-title-as-tag:
-  scenario: a GitHub release title as the image tag is rejected, and the error suggests `github.ref_name`
-  source: https://github.com/camunda/zeebe-chaos/issues/199
-  with:
-    image: ghcr.io/acme/web:Web v0.4.0
-  rules: [invalid-image]
-  shows: [github.ref_name]
 variable-of-azure-pipelines:
   scenario: an Azure Pipelines variable as the image tag is rejected, and the error suggests a workflow expression
   source: https://github.com/microsoft/azure-pipelines-tasks/pull/10643
@@ -218,10 +187,3 @@ variable-of-azure-pipelines:
     image: "ghcr.io/acme/web:$(Build.BuildID)"
   rules: [invalid-image]
   shows: ["${{"]
-whole-image-as-the-tag:
-  scenario: a full image reference used as the tag is rejected, and the error suggests that reference alone
-  source: https://github.com/nipreps/fmripost-aroma/issues/53
-  with:
-    image: acme/web:ghcr.io/acme/web:2
-  rules: [invalid-image]
-  shows: ["`ghcr.io/acme/web:2`"]

@@ -55,12 +55,12 @@ arn-of-a-repository:
   rules: [invalid-image]
   shows: [image]
 array-of-weights:
-  scenario: "`weights: Array`, which is how GitHub renders a list, is rejected, and the error suggests `toJSON`"
+  scenario: "`weights: Array`, which is how GitHub renders a list, is rejected, and the error suggests `join`"
   source: https://docs.github.com/actions/reference/workflows-and-actions/expressions
   with:
     weights: Array
   rules: [invalid-type]
-  shows: [toJSON]
+  shows: [join(]
 branch-as-namespace:
   scenario: a branch name with a slash as `namespace` is rejected, and the error lists the valid characters
   source: https://github.com/chainflip-io/chainflip-backend/issues/403

@@ -1,9 +1,9 @@
-scenario: a release through ingress-nginx with a `preview` header in curl syntax is promoted
+scenario: a release through ingress-nginx with a `preview` header is promoted
 source: https://github.com/argoproj/argo-rollouts/pull/3671
 base: [deployment-own-registry, service, ingress]
 with:
   route: nginx/web
-  preview: 'header X-Canary: iwantsit'
+  preview: header X-Canary=iwantsit
 users: ingress/web
 ends: promoted completed
 rules: [router-end-of-life]

@@ -1,8 +1,8 @@
-scenario: "`deployment/NAME` and `container=image`, as passed to `kubectl set image`, are accepted unchanged"
+scenario: "`container=image`, as passed to `kubectl set image`, is accepted unchanged"
 source: 30spb/Alexandria30, .github/workflows/deploy-k8s.yml
 with:
   image: books30=acme/books30:main-4f2a9c1d7b3e5a60918273645546372819a0b1c2
-  deployment: deployment/books-deployment
+  deployment: books-deployment
   kubeconfig: |
     apiVersion: v1
     kind: Config

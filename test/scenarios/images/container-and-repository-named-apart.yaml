@@ -1,7 +1,7 @@
 scenario: "`container=image` is promoted when the repository is named differently from the container and the Deployment"
 source: https://github.com/steebchen/kubectl/issues/16
 with:
-  deployment: deployment/website
+  deployment: website
   image: website=123456789012.dkr.ecr.us-east-2.amazonaws.com/ssr:bc26f98b47e
 users: ingress/website
 ends: promoted completed

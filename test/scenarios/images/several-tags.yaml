@@ -6,7 +6,7 @@ with:
     registry.example/web:latest
     registry.example/web:main
     registry.example/web:sha-860c190
-  deployment: deployment/web
+  deployment: web
 users: httproute/web
 ends: promoted completed
 rules: [image-several-tags]

@@ -211,13 +211,10 @@ describe('the `config-keys` input', () => {
 describe('multi-cluster inputs', () => {
   const EU = { 'cluster-name': 'eu', namespace: 'shop' };
 
-  test.each([
-    ['eu # first\r\n\r\nus, ap,\n', [['eu'], ['us', 'ap']]],
-    ['- eu\n- [us, ap]', [['eu'], ['us', 'ap']]],
-    ['[["eu"], ["us", "ap"]]', [['eu'], ['us', 'ap']]],
-    ['[\n  "eu",\n  "us"\n]', [['eu', 'us']]],
-  ])('parses `clusters` %j into waves', (clusters, waves) => {
-    expect(parseConfigFile(TOP_LEVEL_KEYS, { ...EU, clusters }).settings.clusters).toEqual(waves);
+  test('parses `clusters` with a comment, CRLF and a trailing comma into waves', () => {
+    const clusters = 'eu # first\r\n\r\nus, ap,\n';
+
+    expect(parseConfigFile(TOP_LEVEL_KEYS, { ...EU, clusters }).settings.clusters).toEqual([['eu'], ['us', 'ap']]);
   });
 
   test.each<[Inputs, object]>([

@@ -207,7 +207,7 @@ test.each([
   ["a preset with a built-in metric's name", { metrics: toYaml([{ name: 'request-success-rate', preset: 'auto' }]) }],
   ['`{{ interval }}` as the range', { metrics: buildInline(buildP99(PODS), { max: 1 }) }],
   ['`{{ target }}` in a comment', { metrics: buildInline(`${P99} # was {{ target }}`, { max: 1 }) }],
-  ['a paste that `skip-analysis` ignores', { metrics: toYaml(BUILT_INS), 'skip-analysis': 'True' }],
+  ['a paste that `skip-analysis` ignores', { metrics: toYaml(BUILT_INS), 'skip-analysis': 'true' }],
   ['a paste that `abort` ignores', { metrics: toYaml(BUILT_INS), command: 'abort' }],
 ])('accepts %s', (_, inputs) => {
   expect(listConfigErrors(parseConfig(inputs))).toEqual([]);

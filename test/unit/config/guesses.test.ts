@@ -95,37 +95,18 @@ describe('valid input that raises no warning', () => {
   test('accepts a manifest path that contains `$` without a warning', () => {
     expectAccepted(parseManifestInput(buildManifest('web:1'), 'k8s/$Web.yaml'), 'k8s/$Web.yaml');
   });
-
-  test('a check that is copied from an HTTPS probe keeps its scheme', () => {
-    const checks = '- httpGet: { path: /healthz, port: 8443, scheme: HTTPS }';
-
-    expectAccepted(parseInputs({ checks }), '"port":"8443","scheme":"https"');
-  });
 });
 
-describe('input that a heuristic changes', () => {
-  test.each([
-    ['service', 'checkout.billing', '"service":"checkout"', 'service-read-from-address'],
-    ['checks', 'HEAD /healthz', '"path":"/healthz"', 'check-head-as-get'],
-    ['image', 'ghcr.io/acme/web:2\nghcr.io/other/web:7', '"ghcr.io/other/web:7"', 'image-same-name'],
-  ])('normalises the input `%s: %s`, with one warning', (name, value, usedValue, rule) => {
-    expectAccepted(parseInputs({ [name]: value }), usedValue, rule);
-  });
+test('warns of two images with the same name and different versions, and keeps both', () => {
+  const image = 'ghcr.io/acme/web:2\nghcr.io/other/web:7';
 
-  test('accepts a manifest indented with non-breaking spaces, with one warning', () => {
-    expectAccepted(
-      parseManifestInput(buildManifest('web:1').replace('    metadata', '\u00a0\u00a0\u00a0\u00a0metadata')),
-      'web:1',
-      'manifest-non-breaking-spaces',
-    );
-  });
+  expectAccepted(parseInputs({ image }), '"ghcr.io/other/web:7"', 'image-same-name');
 });
 
 describe('input with only one possible meaning', () => {
   test.each([
     ['image', 'ghcr.io/Acme/web:2', '"ghcr.io/acme/web:2"'],
     ['image', 'ghcr.io/acme/web:2\ndocker.io/acme/web:2', '"ghcr.io/acme/web:2"'],
-    ['checks', 'GET /healthz', '"path":"/healthz"'],
     ['prometheus-headers', '-H "X-Scope-OrgID: shop"', '["X-Scope-OrgID","shop"]'],
   ])('normalises the unambiguous input `%s: %s` without a warning', (name, value, usedValue) => {
     expectAccepted(parseInputs({ [name]: value }), usedValue);

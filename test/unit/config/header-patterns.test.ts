@@ -23,9 +23,9 @@ describe('header patterns in `preview` and `match`', () => {
   });
 
   test.each([
-    ['header prefix', 'prefix', 'always'],
-    ['header regex = prefix', 'regex', 'prefix'],
-    ['header: x-plan: regex', 'x-plan', 'regex'],
+    ['header prefix=always', 'prefix', 'always'],
+    ['header regex=prefix', 'regex', 'prefix'],
+    ['header x-plan=regex', 'x-plan', 'regex'],
   ])('reads `%s` as an exact match', (text, name, value) => {
     expect(parseHeaderRoutingInput(text)).toEqual({ ok: true, value: { kind: 'header', name, value } });
   });

@@ -19,9 +19,10 @@ const parseLoadSpec = (inputs: Inputs) => {
 
 test.each([
   ['/a', ['GET /a 5']],
+  ['/batch?paths=/a,/b', ['GET /batch?paths=/a,/b 5']],
   ['/a, /b?ids=1,2', ['GET /a 2', 'GET /b?ids=1,2 2']],
-  ['HEAD /a\nPOST /b\n/c', ['HEAD /a 1', 'POST /b 1', 'GET /c 1']],
-  ['- /a\n- { path: /b, method: put, rate: "20" }', ['GET /a 5', 'PUT /b 20']],
+  ['- { path: /a, method: HEAD }\n- { path: /b, method: POST }\n- /c', ['HEAD /a 1', 'POST /b 1', 'GET /c 1']],
+  ['- /a\n- { path: /b, method: PUT, rate: 20 }', ['GET /a 5', 'PUT /b 20']],
   ['path: /a\nrate: 25', ['GET /a 25']],
 ])('parses `load` %j into methods, paths and rates', (load, expected) => {
   expect(

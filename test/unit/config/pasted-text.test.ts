@@ -10,7 +10,7 @@ const README = `  readme: |\n    ${FENCE}\n    \u00a0a:\u00a0b\n    ${FENCE}\n`;
 
 const readConfig = (text: string) => parseConfigFile({ path: 'canary.yml', text }).issues;
 const readManifest = (text: string) =>
-  parseManifestObjects('a.yaml', text, { warn: () => {}, findConversions: () => undefined }).issues;
+  parseManifestObjects('a.yaml', text, { findConversions: () => undefined }).issues;
 
 test.each([
   ['Markdown', 1, `${FENCE}yaml\n${CONFIG}${FENCE}\n`, readConfig],

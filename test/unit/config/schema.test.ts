@@ -39,7 +39,7 @@ describe('the JSON Schema of the config file', () => {
       'weights: 5, 10\ninterval: 1h30m\n',
       'weights: [5, 10.5]\nimage: [app=a:1]\nfail-on-rollback: false\ncomment: true\n',
       'until: 20\nhold: 24h\nlock-wait: 0s\non-cancel: keep\non-expired: rollback\n',
-      'until: promotion\napprovers: [octocat, "@hubot"]\nself-approval: false\napproval-timeout: 90m\n',
+      'until: promotion\napprovers: [octocat, hubot]\nself-approval: false\napproval-timeout: 90m\n',
       'steps:\n  - { weight: 5, approval: true }\n  - { weight: 10, approval: false }\napprovers: octocat, hubot\n',
       'weights: 5\ncomment: auto\nfail-on-rollback: "true"\nroute: replicas\n',
       'odds: strict\nrequire-evidence: 3x\nignore-first: 30s\nmin-requests: 50\nmode: dry-run\nmetrics:\n  - preset: auto\n',

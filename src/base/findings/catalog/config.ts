@@ -66,9 +66,6 @@ export const CONFIG_CATALOG = {
     '`deployment` names a kind that cannot be released. The message gives the alternative.',
   ),
   'deployment-looks-like-file': defineConfigWarning('`deployment` looks like a file name. Pass files as `manifest`.'),
-  'service-read-from-address': defineConfigWarning(
-    '`service` is a DNS name, whose namespace is ignored. Set `namespace`.',
-  ),
   'invalid-image': defineConfigError(
     '`image` is not a valid image reference, or is ambiguous. Write `image` or `container=image` on each line.',
   ),
@@ -92,9 +89,6 @@ export const CONFIG_CATALOG = {
   ),
   'manifest-deployment-not-found': defineConfigError(
     '`manifest` lacks the Deployment, or has it twice. Check `deployment` and `namespace`.',
-  ),
-  'manifest-non-breaking-spaces': defineConfigWarning(
-    'A manifest contains U+00A0, which is read as a space. Replace it in the file.',
   ),
   'manifest-env-placeholder': defineConfigWarning(
     'An environment variable holds an unexpanded placeholder. Render the manifest in an earlier step.',
@@ -129,7 +123,6 @@ export const CONFIG_CATALOG = {
   'invalid-check': defineConfigError(
     'An item of `checks`, or the Job that it names, is invalid. Fix it at the reported position.',
   ),
-  'check-head-as-get': defineConfigWarning('A check with `HEAD` is sent as `GET`. Leave the method out.'),
   'job-placeholder-unknown': defineConfigWarning(
     "A check's Job has an unknown placeholder. Use a supported one, or the literal value.",
   ),

@@ -103,7 +103,7 @@ describe.concurrent('configuration errors', () => {
         /httproute/,
         /Valid values: `auto`, `true`, `false`/,
         /Valid values: `100`, `last-step`|Did you mean `last-step`/,
-        /cannot contain spaces/,
+        /Invalid image `registry.example\/check out:1`/,
         /`Check_Out` is not a valid name/,
       ],
     ],

@@ -8205,3 +8205,70 @@
     spec.metrics.5.metricEndpoint.kind: external
     spec.metrics.5.metricEndpoint.labels: ""
     spec.metrics.length: 6
+- where: "`migrate`, an image with `github.repository`"
+  inputs:
+    image: ghcr.io/Acme/Shop:0123abc
+  meaning:
+    spec.images.0.image: ghcr.io/acme/shop:0123abc
+- where: "`migrate`, a load test and a check"
+  file: |
+    load: [{ path: /a, method: HEAD, rate: 5, within: 20s }]
+    checks: [{ path: /healthz }]
+    allow: [rounding]
+    mirror: 100%
+  inputs: {}
+  meaning:
+    spec.clusterOptions.allow.0: rounding
+    spec.clusterOptions.allow.length: 1
+    spec.smokeTests.0.path: /healthz
+    spec.smokeTests.0.port: null
+    spec.smokeTests.0.scheme: null
+    spec.smokeTests.0.expectedStatus: null
+    spec.smokeTests.0.expectedBodyText: null
+    spec.smokeTests.0.timeoutMs: 5000
+    spec.smokeTests.length: 1
+    spec.load.requests.0.method: HEAD
+    spec.load.requests.0.path: /a
+    spec.load.requests.0.port: null
+    spec.load.requests.0.scheme: null
+    spec.load.requests.0.body: null
+    spec.load.requests.0.requestsPerSecond: 5
+    spec.load.requests.0.expectedStatus: null
+    spec.load.requests.0.timeoutMs: 20000
+    spec.load.requests.0.minResponseBytes: null
+    spec.load.requests.0.comparesLatency: true
+    spec.load.requests.length: 1
+    spec.load.headers.length: 0
+    spec.load.url: null
+    spec.mirror: 10000
+    allow.0: rounding
+    allow.length: 1
+- where: "`init`, several routes and Deployments"
+  inputs:
+    image: ""
+    deployment: ""
+    apply: k8s
+  file: |
+    deployment: web, api
+    services:
+      web: { route: 'nginx/a, nginx/b' }
+      api: { route: replicas }
+  meaning:
+    spec.images.length: 0
+    spec.deployment: web
+    spec.wholeRelease.helmArguments: null
+    spec.wholeRelease.applyPaths.0: k8s
+    spec.wholeRelease.applyPaths.length: 1
+    spec.wholeRelease.images.length: 0
+    spec.wholeRelease.followers: null
+    spec.wholeRelease.migrations.length: 0
+    spec.wholeRelease.pruneSelector: null
+    spec.route.kind: objects
+    spec.route.routes.0.kind: nginx
+    spec.route.routes.0.name: a
+    spec.route.routes.1.kind: nginx
+    spec.route.routes.1.name: b
+    spec.route.routes.length: 2
+    spec.groupDeployments.0: web
+    spec.groupDeployments.1: api
+    spec.groupDeployments.length: 2

@@ -179,3 +179,15 @@ examples:
         - { name: d, url: 'https://stats.example', query: '$.list[?(@.name == "{{deployment}}")].count', max: 1 }
         - { name: e, url: 'https://stats.example', query: '$.status == "ok"', min: 1 }
         - { name: f, external: 'pubsub.example|backlog', max: 1 }
+  # `init` and `migrate` write these forms.
+  - where: "`migrate`, an image with `github.repository`"
+    inputs: { image: "ghcr.io/Acme/Shop:0123abc" }
+  - where: "`migrate`, a load test and a check"
+    file: |
+      load: [{ path: /a, method: HEAD, rate: 5, within: 20s }]
+      checks: [{ path: /healthz }]
+      allow: [rounding]
+      mirror: 100%
+  - where: "`init`, several routes and Deployments"
+    inputs: { image: "", deployment: "", apply: k8s }
+    file: "deployment: web, api\nservices:\n  web: { route: 'nginx/a, nginx/b' }\n  api: { route: replicas }\n"

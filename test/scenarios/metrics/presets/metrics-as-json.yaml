@@ -9,7 +9,7 @@ with:
         "dry-run": false
       }
     ]
-  weights: "[20, 50]"
+  weights: 20, 50
 users: httproute/web
 ends: promoted completed
 rules: [preset-auto-selected]

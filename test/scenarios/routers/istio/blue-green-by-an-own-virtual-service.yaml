@@ -1,9 +1,9 @@
-scenario: a blue-green release through a hand-written VirtualService, named as `vs/NAME`, is promoted
+scenario: a blue-green release through a hand-written VirtualService is promoted
 source: https://github.com/fluxcd/flagger/issues/1715
 with:
   image: ghcr.io/acme/podinfo:2
   deployment: podinfo
-  route: vs/podinfo
+  route: virtualservice/podinfo
   strategy: blue-green
   keep-stable: 1m
   checks: /metrics

@@ -2,7 +2,7 @@ scenario: a release through a namespace-local VirtualService with rules named by
 source: https://github.com/istio/istio/issues/38934
 base: [deployment-own-registry, service]
 with:
-  route: vs/web
+  route: virtualservice/web
 users: virtualservice/web
 ends: promoted completed
 ---

@@ -1,9 +1,9 @@
-scenario: "`service: web.shop`, with the namespace as in an Emissary Mapping, is read as the Service `web`"
+scenario: an Emissary Mapping that names the Service as `web.shop:80` is a route to the Service `web`
 source: https://github.com/argoproj/argo-rollouts/issues/1417
 base: [deployment-own-registry, service-numeric-target]
 with:
   route: mapping/web
-  service: web.shop
+  service: web
 ends: promoted completed
 ---
 kind: Deployment

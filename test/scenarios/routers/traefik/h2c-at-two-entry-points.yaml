@@ -1,10 +1,10 @@
-scenario: two IngressRoutes to a gRPC server, with and without TLS, are accepted as a YAML list in `route`
+scenario: two IngressRoutes to a gRPC server, with and without TLS, are accepted as a list in `route`
 source: https://github.com/traefik/traefik/issues/7552
 base: [deployment-own-registry, service]
 with:
   route: |
-    - ingressroute/web-tls
-    - ingressroute/web-plain
+    ingressroute/web-tls
+    ingressroute/web-plain
 ends: promoted completed
 rules: [traefik-empty-services]
 shows:

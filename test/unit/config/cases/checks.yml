@@ -48,7 +48,7 @@ workflow checks:
     checks:
       - /healthz
       - workflow: smoke-test.yml
-      - { workflow: .github/workflows/load.yaml, within: 1h, at: start }
+      - { workflow: load.yaml, within: 1h, at: start }
 
 invalid workflow checks:
   inputs:

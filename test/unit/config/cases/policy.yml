@@ -15,7 +15,7 @@ every input for pauses, approvals and recovery:
     lock-wait: 10m
     on-cancel: keep
     on-expired: rollback
-    approvers: [octocat, '@Hubot']
+    approvers: [octocat, Hubot]
     self-approval: false
     approval-timeout: 90m
 
@@ -23,8 +23,8 @@ until promotion, with approvers in several spellings:
   inputs:
     until: 'promotion'
     approvers: |
-      @Octocat, hubot
-      @octocat,
+      Octocat, hubot
+      octocat,
       mona_acme
 
 until a weight with decimals:

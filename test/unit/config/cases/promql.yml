@@ -228,8 +228,8 @@ correct queries that resemble ineffective ones:
         max: 1
       - name: quoted
         query: max(wait_seconds{pod=~"{{pods}}"}) # in quotes
-        max: "0.5"
-        dry-run: "true"
+        max: 0.5
+        dry-run: true
       - name: with a part of its own
         query: (sum(rate(r{pod=~"{{pods}}", code=~"5.."}[1m])) or vector(1)) / sum(rate(r{pod=~"{{pods}}"}[1m]))
         max: 2

@@ -61,7 +61,7 @@ preview header with a step at weight 0:
 preview cookie with until 0:
   inputs:
     image: ghcr.io/acme/checkout:2
-    preview: "cookie: canary=always"
+    preview: cookie canary=always
     weights: 0, 5, 50
     until: "0"
 

@@ -146,7 +146,7 @@ blue-green:
 
 blue-green with weights and keep-stable:
   inputs:
-    strategy: Blue-Green
+    strategy: blue-green
     weights: 1, 10
     interval: 30s
     keep-stable: 1h

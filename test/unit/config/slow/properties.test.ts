@@ -224,13 +224,13 @@ describe('valid inputs', () => {
     );
   });
 
-  test('lower-cases approvers, strips the `@`, and removes duplicates', async () => {
+  test('lower-cases approvers, and removes duplicates', async () => {
     const login = fc.stringMatching(/^[A-Za-z0-9](?:-?[A-Za-z0-9]){0,18}$/);
     const anyLogins = fc.uniqueArray(login, { minLength: 1, maxLength: 8, selector: (name) => name.toLowerCase() });
 
     await fc.assert(
-      fc.property(anyLogins, separator, fc.constantFrom('', '@'), (logins, delimiter, sign) => {
-        const approvers = [...logins, ...logins].map((name) => sign + name).join(delimiter);
+      fc.property(anyLogins, separator, (logins, delimiter) => {
+        const approvers = [...logins, ...logins].join(delimiter);
 
         const result = parseConfigToSpec(
           { inputs: { ...VALID_INPUTS, approvers }, unknownInputs: [], file: null },

@@ -50,7 +50,6 @@ describe('`services` in the config file', () => {
     ['a service over an environment', { deployment: 'cart', environment: 'production' }, '5%/6m 20%/6m'],
     ["a service's environment over the service", { deployment: 'payments', environment: 'Production' }, '5%/4m 20%/4m'],
     ['an input over all', { deployment: 'payments', environment: 'production', interval: '5m' }, '5%/5m 20%/5m'],
-    ['a Deployment with its kind', { deployment: 'deployment/payments' }, '5%/3m 20%/3m'],
   ])('resolves config precedence for a service: %s', (_, inputs, steps) => {
     expect(describeParsedSteps(buildConfigWithCartKeys('interval: 6m'), inputs)).toBe(steps);
   });
