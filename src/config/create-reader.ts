@@ -8,10 +8,9 @@ import {
   downgradeToWarning,
 } from '../base/findings/position.ts';
 import type { FindConversions } from '../base/kube/manifests/read.ts';
-import { findFlaggerPaste, hasFlaggerSyntax } from './conversion/flagger-paste.ts';
 import { type ConfigFile, parseConfigFile } from './file.ts';
 import { isKeyOverridden } from './fleet/environments.ts';
-import { findInputAliasAdvice } from './hints/input-aliases.ts';
+import { CONTROLLER_SYNTAX_MESSAGE, findControllerSyntax, hasControllerResource } from './hints/controller-syntax.ts';
 import { checkInputTypes } from './inputs/config-file-shape.ts';
 import { getInputDefinition, INPUT_NAMES, type InputName, isInputName } from './inputs/inputs.ts';
 import { normaliseYamlListInput, YAML_INPUTS } from './normalise-yaml-lists.ts';
@@ -19,7 +18,7 @@ import type { ConfigReader, InputValue } from './reader/fields.ts';
 import type { WorkspaceFileResult } from './text/path.ts';
 import { type ReportIssue, reportIssuesTo } from './text/reporter.ts';
 import { createInputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
-import { quoteUserValue, suggestClosestName } from './text/words.ts';
+import { quoteUserValue, suggestInputName } from './text/words.ts';
 
 /** The user's inputs and config file as unparsed text. */
 export interface RawConfigText {
@@ -73,7 +72,16 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
     inputs.set(name, parseWorkflowInput(name, text.inputs[name] ?? '', issues));
 
   const values = mergeInputsOverFile(inputs, file?.tree ?? null);
-  if (removeFlaggerMetrics(values, issues)) inputs.set('metrics', null);
+  const skipAnalysis = values.get('skip-analysis')?.tree;
+  for (const name of ['metrics', 'steps'] as const) {
+    const value = values.get(name);
+    const refusal = value === undefined ? null : findListRefusal(name, value.tree);
+    if (refusal === null) continue;
+    // A hotfix ignores both inputs, so it is not held up by them.
+    if (skipAnalysis?.kind !== 'scalar' || skipAnalysis.text.trim() !== 'true') issues.push(refusal);
+    values.delete(name);
+    inputs.set(name, null);
+  }
   const typeErrorPaths = reportTypeErrors(values, issues);
 
   return {
@@ -107,9 +115,10 @@ const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding
   if (!YAML_INPUTS.includes(name)) return createInputTree(name, text);
 
   const parsedYaml = parseYaml(name, text, name);
-  // Several documents are invalid YAML here. If they are Flagger's, they get the error for a Flagger metric instead.
-  if (name === 'metrics' && parsedYaml.tree === null && hasFlaggerSyntax(createInputTree(name, text)))
-    return createInputTree(name, text);
+  if (parsedYaml.tree === null && hasControllerResource(text)) {
+    issues.push(createConfigFinding('invalid-yaml', buildWholeInputPosition(name), CONTROLLER_SYNTAX_MESSAGE));
+    return null;
+  }
   issues.push(...parsedYaml.issues);
   if (parsedYaml.tree !== null) return normaliseYamlListInput(name, parsedYaml.tree);
   if (parsedYaml.issues.length > 0) return null;
@@ -137,23 +146,13 @@ const findInputSyntaxProblem = (name: InputName, text: string): string | null =>
   return `Expected values separated by commas or newlines, not JSON or YAML. For example: \`${name}: ${getInputDefinition(name).example}\``;
 };
 
-/**
- * Reports the metrics in Flagger's syntax as one error, and removes them from `values` so that they cause no others.
- * Returns true if there were any.
- */
-const removeFlaggerMetrics = (values: Map<string, InputValue>, issues: ConfigFinding[]): boolean => {
-  const getText = (name: InputName): string => {
-    const tree = values.get(name)?.tree;
-    return tree?.kind === 'scalar' ? tree.text.trim() : '';
-  };
-  const metrics = values.get('metrics');
-  if (metrics === undefined) return false;
-  const paste = findFlaggerPaste(metrics.tree, getText('deployment'));
-  if (paste === null) return false;
-  if (getText('skip-analysis') !== 'true') issues.push(paste.issue);
-  if (paste.otherMetrics === null) values.delete('metrics');
-  else values.set('metrics', { ...metrics, tree: paste.otherMetrics });
-  return true;
+/** Returns an error that replaces all others of `metrics` or `steps`, or null. */
+const findListRefusal = (name: 'metrics' | 'steps', tree: Tree): ConfigFinding | null => {
+  const rule = name === 'metrics' ? 'invalid-metric' : 'invalid-steps';
+  const pastedEntry = findControllerSyntax(tree);
+  if (pastedEntry === undefined) return null;
+  const example = name === 'metrics' ? '- { name: errors, query: …, max: 1% }' : '- { weight: 5, interval: 60s }';
+  return createConfigFinding(rule, pastedEntry.place, `${CONTROLLER_SYNTAX_MESSAGE}, or write \`${example}\``);
 };
 
 /**
@@ -174,7 +173,7 @@ const reportTypeErrors = (values: ReadonlyMap<string, InputValue>, issues: Confi
 const checkUnknownInputs = (text: RawConfigText, report: ReportIssue): void => {
   const unknownNames = [...text.unknownInputs, ...listSetInputNames(text).filter((name) => !isInputName(name))];
   for (const name of unknownNames) {
-    const advice = findInputAliasAdvice(name) ?? suggestClosestName(name, INPUT_NAMES);
+    const advice = suggestInputName(name, INPUT_NAMES);
     report('unknown-input', buildWholeInputPosition(name), `Unknown input ${quoteUserValue(name)}${advice}`);
   }
 };

@@ -17,13 +17,14 @@ import {
   type ServiceOverrides,
 } from './fleet/services.ts';
 import { parseNameList } from './fleet/settings.ts';
-import { findInputAliasAdvice } from './hints/input-aliases.ts';
+import { CONTROLLER_SYNTAX_MESSAGE, hasControllerResource } from './hints/controller-syntax.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
 import { findInputDefinition, INPUT_NAMES, type InputTexts } from './inputs/inputs.ts';
 import { hasUrlCredentials } from './providers/prometheus-address.ts';
 import { type ReportIssue, reportIssuesTo } from './text/reporter.ts';
 import {
   createInputTree,
+  findMapEntry,
   type MapTree,
   type ParsedYaml,
   parseYaml,
@@ -31,7 +32,13 @@ import {
   toPasteFinding,
   type YamlMapEntry,
 } from './text/tree.ts';
-import { findClosestName, formatBacktickList, quoteUserValue, suggestClosestName } from './text/words.ts';
+import {
+  findClosestName,
+  formatBacktickList,
+  quoteUserValue,
+  suggestClosestName,
+  suggestInputName,
+} from './text/words.ts';
 
 export interface ConfigFile {
   /** The config file's path relative to the workspace, which is the form that GitHub annotations need. */
@@ -69,6 +76,9 @@ export const parseConfigFile = (
 ): ConfigFileResult => {
   const { tree, issues } = file.parsedYaml ?? parseYaml(file.path, file.text, '');
   const start: SourcePosition = { file: file.path, line: 1, column: 1, path: '' };
+  const isManifest = tree === null || (tree.kind === 'map' && findMapEntry(tree, 'apiVersion') !== null);
+  if (isManifest && hasControllerResource(file.text))
+    return { tree: null, issues: [createConfigFinding('invalid-config-file', start, CONTROLLER_SYNTAX_MESSAGE)] };
   const emptyMap: MapTree = { kind: 'map', entries: [], place: start };
   if (tree === null) return { tree: issues.length > 0 ? null : emptyMap, issues };
   if (tree.kind !== 'map') {
@@ -207,7 +217,7 @@ const findInvalidKeyProblem = (entry: YamlMapEntry): string | null => {
   if (definition === null) {
     if (CREDENTIAL_KEY.test(entry.key))
       return `${quoteUserValue(entry.key)} is not allowed in the config file. Pass credentials as inputs, from secrets`;
-    return `Unknown key ${quoteUserValue(entry.key)}${findInputAliasAdvice(entry.key) ?? suggestClosestName(entry.key, listKeysToSuggest(entry.key))}`;
+    return `Unknown key ${quoteUserValue(entry.key)}${suggestInputName(entry.key, listKeysToSuggest(entry.key))}`;
   }
   if (!definition.inConfigFile) {
     const advice = definition.secret ? '. Pass credentials as inputs, from secrets' : '. Set it as an input or flag';

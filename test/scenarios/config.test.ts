@@ -31,11 +31,3 @@ test('the error messages of all rows match the golden file', async () => {
 
   await expect(lines.join('')).toMatchFileSnapshot('config/messages.golden.txt');
 });
-
-test('the log and the summary show the YAML for a Flagger metric with its indentation', async () => {
-  const row = ROWS.find(({ name }) => name === 'metric-of-flagger') ?? expect.fail('The row is missing');
-  const { stdout, summary } = await runConfigRow(row);
-
-  for (const text of [stdout, summary])
-    expect(text).toMatch(/^- name: success-percentage\n {2}query: sum\(.*"\{\{pods\}\}".* \* 100\n {2}min: 99%$/m);
-});

@@ -58,6 +58,7 @@ const RETIRED_RULES = [
   'check-head-as-get',
   'failure-limit-unreachable',
   'manifest-non-breaking-spaces',
+  'query-normalised',
   'scrape-address-normalised',
   'service-read-from-address',
 ];

@@ -2,7 +2,6 @@ import type { ValueUnit } from '../../base/model/query-gate.ts';
 import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { parsePromql } from '../../base/promql/expression.ts';
 import { getRatioOrPercentScale, parseCounterRatio } from '../metrics/counter-ratios.ts';
-import { normalisePromql } from '../metrics/normalise-query.ts';
 import { inferQueryScale, type UnitDimension } from '../metrics/query-scale.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
 
@@ -103,10 +102,7 @@ export interface QueryUnit {
  */
 export const inferQueryUnit = (metric: MapTree, dimension: UnitDimension): QueryUnit | null => {
   const histogram = getScalarText(metric, 'histogram');
-  const query =
-    histogram === ''
-      ? normalisePromql(getScalarText(metric, 'query'), 'expression')
-      : `histogram_quantile(1, ${normalisePromql(histogram, 'histogram')}\n)`;
+  const query = histogram === '' ? getScalarText(metric, 'query') : `histogram_quantile(1, ${histogram}\n)`;
   const scale = inferQueryScale(query, dimension);
   const inferredUnit = METRIC_UNITS.find(
     (unit) => unit.dimension === dimension && unit.factor === scale?.fullScaleValue,

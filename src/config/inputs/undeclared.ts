@@ -1,4 +1,3 @@
-import { findInputAliasAdvice } from '../hints/input-aliases.ts';
 import { findMapEntry, parseYaml, type Tree } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 import { INPUT_NAMES } from './inputs.ts';
@@ -39,19 +38,28 @@ export const listStepInputKeys = ({ workflowText, job, actionRepository }: Actio
 };
 
 /**
+ * Input names and keywords of other deploy actions, without `-` or `_`. Ignoring such an input could release a version
+ * in another way, or to another cluster, than the step asks for.
+ */
+const DEPLOY_INPUT_PATTERNS = [
+  /^(?:dryrun|autorollback|privatecluster|resourcegroup|canaryanalysis|metricsserver|base64kubeconfig)$/,
+  /^(?:image(?:tag|name)|values?files?|(?:container|app|release|deployment|ingress|httproute|virtualservice)name)$/,
+  /^(?:kube(?:rnetes)?|k8s|cluster|api)?(?:server(?:url)?|host|ca(?:cert|data)?|cert(?:ificate)?(?:authority)?(?:data)?)$/,
+  /^(?:kube(?:rnetes)?|k8s|cluster)(?:url|token|secret)$|^(?:kubeconfig|prometheus)/,
+  /insecure|skiptls|tlsverify|verifyssl|threshold|errorrate|successrate|latency|query|percent|weight|traffic/,
+  /duration|window|bake|soak|pause|waittime|health|smoke|probe|replicas/,
+];
+
+/**
  * Returns true if an unknown input such as `dry-run` must come from the step's `with:`, not from an `INPUT_*` variable
- * of the job. Its name must contain a hyphen, which shell variables cannot, and `findInputAliasAdvice` must recognise
- * it.
+ * of the job. Its name must contain a hyphen, which shell variables cannot, and be about a deployment.
  */
 export const isUnknownInputSetInWithBlock = (name: string): boolean =>
-  name.includes('-') && findInputAliasAdvice(name) !== null;
+  name.includes('-') && DEPLOY_INPUT_PATTERNS.some((pattern) => pattern.test(name.toLowerCase().replace(/[-_]/g, '')));
 
 const suggestFixForUnknownInput = (name: string): string => {
   const closestName = findClosestName(name, INPUT_NAMES);
-  return (
-    findInputAliasAdvice(name)?.replace(/^\. /, '') ??
-    (closestName === null ? 'Remove it' : `Did you mean \`${closestName}\`?`)
-  );
+  return closestName === null ? 'Remove it' : `Did you mean \`${closestName}\`?`;
 };
 
 /**

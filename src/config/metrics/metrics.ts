@@ -22,7 +22,6 @@ import { readVendorQuery, toVendorMetric, usesVendorQueryLanguage } from '../ven
 import type { ParsedVendorConfig } from '../vendors/vendor.ts';
 import { isLogsPreset, reportInvalidLogsPresetKeys } from './logs-preset.ts';
 import { createMetricFields, type MetricFields, readMetricKind } from './metric-fields.ts';
-import { listQueryRewriteWarnings, normalisePromql } from './normalise-query.ts';
 import { isPodsPreset, reportInvalidPodsPresetKeys } from './pods-preset.ts';
 import { applyQuerySanityChecks } from './query-checks.ts';
 import { findPromqlProblems, type PromqlUse } from './syntax.ts';
@@ -61,7 +60,7 @@ export const readMetricList = (
   const metrics: ConfiguredMetric[] = [];
   const positionsByName = new Map<string, SourcePosition>();
   for (const item of tree.items) {
-    if (item.kind !== 'map' || reportPastedAlertingRule(item, reporter.report)) continue;
+    if (item.kind !== 'map') continue;
     const metric = readMetric(
       item,
       {
@@ -74,20 +73,6 @@ export const readMetricList = (
     if (metric !== null) metrics.push(metric);
   }
   return metrics.length === tree.items.length ? metrics : null;
-};
-
-/**
- * Reports a pasted Prometheus alerting rule as one error, instead of one for each unknown key, and returns true if it
- * did. The rule format: https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/
- */
-const reportPastedAlertingRule = (tree: MapTree, report: ReportError): boolean => {
-  const isAlertingRule = ['alert', 'expr', 'labels'].every((key) => findMapEntry(tree, key) !== null);
-  if (isAlertingRule)
-    report(
-      tree.place,
-      'This is an alerting rule. Rename `alert` to `name` and `expr` to `query`, move the threshold to `min` or `max`, and remove `for`, `labels` and `annotations`',
-    );
-  return isAlertingRule;
 };
 
 interface MetricListContext {
@@ -106,7 +91,7 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
   const fields = createMetricFields(tree, report, reporter.hasTypeError, () => {
     isValid = false;
   });
-  reportUnknownKeys(tree, 'metric', METRIC_KEYS, report);
+  reportUnknownKeys(tree, METRIC_KEYS, report);
   const kind = readMetricKind(copyExternalKeyToQuery(tree), report);
   const endpoint = readMetricEndpoint(fields);
   const name = readMetricName(fields, context.positionsByName);
@@ -119,9 +104,8 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
   if (isLogsPreset(metric)) reportInvalidLogsPresetKeys(fields);
   if (!isValid || name === null) return null;
 
-  const isPromql = endpoint === null && context.provider === null;
   const warn: ReportWarning = (rule, text) => reporter.warn(rule, `Metric ${quoteUserValue(name)}: ${text}`);
-  if (isPromql) for (const text of listQueryRewriteWarnings(fields)) warn('query-normalised', text);
+
   if (metric.kind !== 'preset') warnOfSuspectUnits(fields, warn);
   if (endpoint !== null) return attachMetricEndpoint(metric, endpoint, fields, reporter);
   if (context.provider !== null) return toVendorMetric(metric, context.provider, reporter.warn);
@@ -249,7 +233,7 @@ const readMetricUnit = ({ readScalar, report }: MetricFields): string | null => 
 const readPromqlField = ({ readScalar, report }: MetricFields, key: string, use: PromqlUse): string => {
   const queryNode = readScalar(key);
   if (queryNode === null) return '';
-  const query = normalisePromql(queryNode.text, use);
+  const query = queryNode.text;
   for (const { offset, message } of findPromqlProblems(query, use)) {
     const place = queryNode.locateOffset(offset);
     // If YAML escapes or line folding prevent an exact position in the file, the message gives the offset within the

@@ -5,6 +5,7 @@ import { PLACEHOLDERS } from '../../base/model/spec.ts';
 import { parsePromql, VERSION_PLACEHOLDERS } from '../../base/promql/expression.ts';
 import { unquotePromqlString } from '../../base/promql/matcher.ts';
 import {
+  findSyntaxNodesByName,
   listChildSyntaxNodes,
   listSyntaxNodes,
   parseTreeWithPlaceholders,
@@ -20,72 +21,15 @@ const blankOutStringsAndComments = (query: string): string =>
     text.startsWith('#') ? ' '.repeat(text.length) : `"${'_'.repeat(text.length - 2)}"`,
   );
 
-const STATUS_REGEX_BY_COMPARISON: Readonly<Record<string, string>> = {
-  '>=500': '=~"5.."',
-  '>499': '=~"5.."',
-  '>=400': '=~"[45].."',
-  '>399': '=~"[45].."',
-  '<500': '!~"5.."',
-  '<=499': '!~"5.."',
-  '<400': '!~"[45].."',
-  '<=399': '!~"[45].."',
-};
+/** Matches a variable of a shell or of Grafana, or a template variable such as prometheus-adapter's `<<.Series>>`. */
+const UNEXPANDED_VARIABLE = /\$\w+|\$\{\w+\}|<<\s*\.\w+\s*>>|%(?:\(\w+\))?s\b|\[\[\w+\]\]/;
 
-/**
- * Builds a regular expression that finds a label name inside a PromQL selector's `{…}`, followed by the pattern `rest`.
- */
-const buildLabelMatcherRegex = (rest: string): RegExp =>
-  new RegExp(String.raw`(?<=\{(?:[^{}]*,)?\s*)(\w+)\s*${rest}`, 'd');
-
-/**
- * Patterns for common PromQL syntax mistakes, each with a hint. Label matchers only have four operators, and their
- * values are always strings: https://prometheus.io/docs/prometheus/latest/querying/basics/#instant-vector-selectors
- */
-const SYNTAX_HINTS: readonly (readonly [pattern: RegExp, hint: (parts: readonly string[]) => string])[] = [
-  [
-    // Matches template variables of other tools, such as prometheus-adapter's `<<.LabelMatchers>>`:
-    // https://github.com/kubernetes-sigs/prometheus-adapter/issues/300
-    /<<\s*\.\w+\s*>>|%(?:\(\w+\))?s\b|\[\[\w+\]\]/d,
-    ([matchedText = '']) =>
-      `The template variable ${quoteUserValue(matchedText)} is not expanded. Use its value, or \`pod=~"{{pods}}"\` for each version's pods`,
-  ],
-  [/\[\s*\$\{?\w+\}?\s*\]/d, () => 'Variables are not expanded. Use `[{{window}}]` for the range'],
-  [
-    /\$\{?\w+/d,
-    ([matchedText = '']) =>
-      `The variable ${quoteUserValue(matchedText.replace('{', ''))} is not expanded. Use its value`,
-  ],
-  [
-    buildLabelMatcherRegex(String.raw`([<>]=?)\s*("_*"|\d+)`),
-    ([, label, operator, value = '']) =>
-      `Label values are strings and cannot be compared as numbers. Use a regular expression, such as ${quoteUserValue(`${label}${STATUS_REGEX_BY_COMPARISON[`${operator}${value.replace(/\D/g, '')}`] ?? '=~"5.."'}`)}`,
-  ],
-  [buildLabelMatcherRegex('(?:==|:|~=?|<>|!==|!=~)\\s*"'), () => 'Label matchers use `=`, `!=`, `=~` or `!~`'],
-  [
-    buildLabelMatcherRegex(String.raw`(=~?|![=~])\s*([\w.*|-]+)\s*[,}]`),
-    ([, label, operator, value]) =>
-      `Label values need quotes, as in ${quoteUserValue(`${label}${operator}"${value}"`)}`,
-  ],
-  [/"\s+(?:and\s+)?\w+\s*(?:=~?|![=~])\s*"/di, () => 'Separate matchers with commas'],
-  [/\[\s*\d+\s*(?:secs?|seconds?|mins?|minutes?|hours?)\s*\]/d, () => 'Write a range as `[30s]`, `[5m]` or `[1h]`'],
-  [/\]\s*\{/d, () => 'Put matchers before the range, as in `name{…}[5m]`'],
-  [
-    /\b(?:i?rate|increase)\s*\([^()]*\)\s*(?:by|without)\b/d,
-    () => 'Only aggregations can group by label, as in `sum by (…) (rate(…))`',
-  ],
-];
-
-/**
- * Returns a hint for a common PromQL syntax mistake, or the empty string. The parser only reports where it stopped,
- * which is often after the mistake. `sampleQuery` is the query with sample values for its placeholders.
- */
-const suggestPromqlSyntaxFix = (query: string, sampleQuery: string): string => {
-  const syntax = blankOutStringsAndComments(sampleQuery);
-  for (const [pattern, hint] of SYNTAX_HINTS) {
-    const ranges = pattern.exec(syntax)?.indices;
-    if (ranges !== undefined) return `. ${hint([...ranges].map((range) => query.slice(...(range ?? [0, 0]))))}`;
-  }
-  return '';
+/** Returns a hint if a variable outside of strings explains a syntax error, and otherwise the empty string. */
+const describeUnexpandedQueryVariable = (query: string): string => {
+  const variable = UNEXPANDED_VARIABLE.exec(blankOutStringsAndComments(query))?.[0];
+  return variable === undefined
+    ? ''
+    : `. The variable ${quoteUserValue(variable)} is not expanded. Use its value, \`[{{window}}]\` for a range, or \`pod=~"{{pods}}"\` for each version's pods`;
 };
 
 export interface PromqlProblem {
@@ -93,6 +37,8 @@ export interface PromqlProblem {
   readonly offset: number;
   readonly message: string;
   readonly isUnknownFunction?: true;
+  /** True for a variable of Flagger or Argo Rollouts. The first one stands for all errors of the query. */
+  readonly isControllerVariable?: boolean;
 }
 
 const VALID_PLACEHOLDERS_TEXT = PLACEHOLDERS.map((name) => `\`{{${name}}}\``).join(' ');
@@ -114,7 +60,11 @@ export const findPromqlProblems = (query: string, use: PromqlUse): readonly Prom
   const { top, text: sampleQuery } = parseTreeWithPlaceholders(query);
   const isInQuery = ({ offset }: PromqlProblem): boolean => !isInComment(top, offset);
   const placeholderErrors = findPlaceholderProblems(query).filter(isInQuery);
+  const controllerVariable = placeholderErrors.find(({ isControllerVariable }) => isControllerVariable);
+  if (controllerVariable !== undefined) return [controllerVariable];
   if (placeholderErrors.length > 0) return placeholderErrors;
+  const escapeError = findUnknownEscape(top, query);
+  if (escapeError !== null) return [escapeError];
   const syntax = findPromqlSyntaxError(top, query, sampleQuery);
   if (syntax !== null) return use === 'expression' && mayBePromqlExtension(syntax, sampleQuery) ? [] : [syntax];
   const problems = [
@@ -125,55 +75,49 @@ export const findPromqlProblems = (query: string, use: PromqlUse): readonly Prom
   return problems;
 };
 
+/**
+ * Matches a string up to its first escape that PromQL rejects:
+ * https://prometheus.io/docs/prometheus/latest/querying/basics/#string-literals
+ */
+const TEXT_BEFORE_UNKNOWN_ESCAPE = /^["'](?:[^\\]|\\[abfnrtv\\"'0-7xuU])*(?=\\[^abfnrtv\\"'0-7xuU])/;
+
+/** The grammar accepts any escape, but Prometheus rejects one such as the `\d` in `code=~"5\d\d"`. */
+const findUnknownEscape = (top: SyntaxNode, query: string): PromqlProblem | null => {
+  for (const { from, to } of findSyntaxNodesByName(top, 'StringLiteral')) {
+    const textBefore = TEXT_BEFORE_UNKNOWN_ESCAPE.exec(query.slice(from, to))?.[0];
+    if (textBefore !== undefined)
+      return {
+        offset: from + textBefore.length,
+        message: 'Invalid PromQL: unknown escape sequence. Double the backslash, as in `code=~"5\\\\d\\\\d"`',
+      };
+  }
+  return null;
+};
+
 const isInComment = (top: SyntaxNode, offset: number): boolean => top.resolveInner(offset, 1).name === 'LineComment';
-
-/**
- * Maps Flagger's template variables to the equivalent placeholders:
- * https://docs.flagger.app/usage/metrics#custom-metrics
- */
-const FLAGGER_PLACEHOLDERS: Readonly<Record<string, string>> = {
-  interval: 'window',
-  target: 'deployment',
-  ingress: 'route',
-};
-
-/**
- * Matches an Argo Rollouts template argument such as `args.service-name`:
- * https://argo-rollouts.readthedocs.io/en/stable/features/analysis/
- */
-const ARGO_ARGUMENT = /^args\.(.+?)(?:-name)?$/;
-
-/**
- * Matches a placeholder that is escaped so that Helm does not expand it, as in queries copied from a chart:
- * https://github.com/prometheus-community/helm-charts/issues/2450
- */
-const HELM_ESCAPED_PLACEHOLDER = /^\{\{-?\s*(?:printf\s+)?["`](\{\{[^{}]*\}\})/;
-
-const describeUnclosedPlaceholder = (rest: string): string => {
-  const placeholder = HELM_ESCAPED_PLACEHOLDER.exec(rest)?.[1];
-  return placeholder === undefined
-    ? 'The placeholder has no closing `}}`'
-    : `Placeholders do not need Helm escaping here. Use ${quoteUserValue(placeholder)}`;
-};
-
-/** Captures the last name of a Go template field, such as `.Release.Namespace` in a Helm chart, or `.Interval`. */
-const GO_TEMPLATE_FIELD = /^\$?(?:\.\w+)*\.(\w+)$/;
 
 const findPlaceholderProblems = (query: string): readonly PromqlProblem[] => {
   const problems: PromqlProblem[] = [];
   for (const offset of findUnclosedPlaceholders(query))
-    problems.push({ offset, message: describeUnclosedPlaceholder(query.slice(offset)) });
+    problems.push({ offset, message: 'The placeholder has no closing `}}`' });
   for (const { name, startOffset } of findPlaceholders(query))
-    if (!isPlaceholder(name)) problems.push({ offset: startOffset, message: describeUnknownPlaceholder(name) });
+    if (!isPlaceholder(name))
+      problems.push({
+        offset: startOffset,
+        message: describeUnknownPlaceholder(name),
+        isControllerVariable: CONTROLLER_VARIABLE.test(name),
+      });
   return problems;
 };
 
-const describeUnknownPlaceholder = (writtenName: string): string => {
-  const error = `Unknown placeholder ${quoteUserValue(`{{${writtenName}}}`)}`;
-  const name = GO_TEMPLATE_FIELD.exec(writtenName)?.[1]?.toLowerCase() ?? writtenName.replace(ARGO_ARGUMENT, '$1');
-  if (/hash$/i.test(name)) return `${error}. Use \`pod=~"{{pods}}"\` to select each version's pods`;
-  const flaggerEquivalent = Object.hasOwn(FLAGGER_PLACEHOLDERS, name) ? FLAGGER_PLACEHOLDERS[name] : null;
-  const closestName = flaggerEquivalent ?? findClosestName(name, PLACEHOLDERS);
+/** Matches the variables of Flagger's and Argo Rollouts' templates. */
+const CONTROLLER_VARIABLE = /^(?:target|ingress|interval|(?:variables|args)\..+)$/;
+
+const describeUnknownPlaceholder = (name: string): string => {
+  const error = `Unknown placeholder ${quoteUserValue(`{{${name}}}`)}`;
+  if (CONTROLLER_VARIABLE.test(name))
+    return `${error}. Use one of ${VALID_PLACEHOLDERS_TEXT}, or convert the Canary or Rollout with the \`migrate\` command`;
+  const closestName = findClosestName(name, PLACEHOLDERS);
   if (closestName === null) return `${error}. Valid values: ${VALID_PLACEHOLDERS_TEXT}`;
   return `${error}. Did you mean \`{{${closestName}}}\`? Valid values: ${VALID_PLACEHOLDERS_TEXT}`;
 };
@@ -228,6 +172,11 @@ const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: stri
   );
   const token =
     placeholder === undefined ? (/^\s*([A-Za-z0-9_:.]+|.)/su.exec(rest)?.[1] ?? '') : `{{${placeholder.name}}}`;
+  if (/^[“”„‘’\\]/.test(token))
+    return {
+      offset,
+      message: `Invalid PromQL: unexpected ${quoteUserValue(token)}. Use plain quotes, as in \`code="500"\``,
+    };
   const start = sampleQuery.slice(0, offset).search(/\b\w+$/);
   if (/^\.[A-Za-z_]/.test(rest) && start >= 0) {
     const isLabel = /(?:\{[^}]*|\b(?:by|without|on|ignoring)\s*\([^)]*)$/.test(sampleQuery.slice(0, start));
@@ -236,7 +185,7 @@ const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: stri
   }
   const hint =
     placeholder === undefined || placeholder.name === 'window'
-      ? suggestPromqlSyntaxFix(query, sampleQuery)
+      ? describeUnexpandedQueryVariable(sampleQuery)
       : '. Put the placeholder in quotes';
   return { offset, message: `Invalid PromQL: unexpected ${quoteUserValue(token)}${hint}` };
 };
@@ -281,7 +230,7 @@ const unwrapExpressionNode = (node: SyntaxNode | null): SyntaxNode | null => {
  * Returns the text of an expression's only selector. Returns null if there is not exactly one, or if it is unsuitable
  * for quoting in a message.
  */
-export const findSingleSelectorText = (expression: SyntaxNode, query: string): string | null => {
+const findSingleSelectorText = (expression: SyntaxNode, query: string): string | null => {
   const [selector, ...others] = listSyntaxNodes(expression).filter((node) => node.name === 'VectorSelector');
   const text = selector === undefined || others.length > 0 ? '' : query.slice(selector.from, selector.to);
   return text === '' || text.length > MAX_SHOWN_SELECTOR_LENGTH || /[`\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(text)

@@ -14,7 +14,6 @@ import {
 import type { ReportWarning } from '../text/reporter.ts';
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
-import { normalisePromql } from './normalise-query.ts';
 
 interface ThresholdWithUnit extends ThresholdQuantity {
   readonly thresholdKey: string;
@@ -76,7 +75,7 @@ const findCertainUnit = ({ tree }: MetricFields): MetricUnit | undefined => {
   const label = getScalarText(tree, 'unit');
   const declaredUnit = findUnitByName(label);
   if (label !== '' && declaredUnit === undefined) return undefined;
-  const statistic = recogniseQuery(normalisePromql(getScalarText(tree, 'query'), 'expression'))?.formula.statistic;
+  const statistic = recogniseQuery(getScalarText(tree, 'query'))?.formula.statistic;
   if (statistic === undefined) {
     const queryUnits = [inferQueryUnit(tree, 'time'), inferQueryUnit(tree, 'bytes')];
     return declaredUnit ?? queryUnits.find((candidate) => candidate?.determinedBy === 'inferred')?.unit;

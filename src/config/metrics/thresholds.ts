@@ -1,8 +1,6 @@
 // Reads a metric's thresholds: `min`, `max`, `max-increase`, `max-decrease`, `ceiling`, `floor` and `slo`.
 
 import type { CountedSpec, MeasuredSpec } from '../../base/model/metric-spec.ts';
-import { evaluateConstantExpression } from '../../base/promql/arithmetic.ts';
-import { isBinaryOperation, parsePromql } from '../../base/promql/expression.ts';
 import { parseDurationInput } from '../text/durations.ts';
 import {
   computeMaxBurnRate,
@@ -36,7 +34,7 @@ export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
   if (!THRESHOLD_KEYS.some((key) => findMapEntry(tree, key) !== null))
     report(
       tree.place,
-      `A \`query\` metric needs a threshold. Set at least one of ${formatBacktickList(THRESHOLD_KEYS)}${suggestThresholdFromComparison(fields.readScalar('query')?.text ?? '')}`,
+      `A \`query\` metric needs a threshold. Set at least one of ${formatBacktickList(THRESHOLD_KEYS)}`,
     );
   reportAmbiguousUnit(fields, ['min', 'max']);
   if (min !== null && max !== null && min > max)
@@ -55,20 +53,6 @@ export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
     failedChecks: readNumber('failed-checks'),
     intervalMs: readMeasurementInterval(fields),
   };
-};
-
-/**
- * Advises moving a comparison such as `> 5` out of the query and into `min` or `max`. Both keys are suggested, because
- * the comparison may describe failure, as in an alerting rule, or success.
- */
-const suggestThresholdFromComparison = (query: string): string => {
-  const expression = parsePromql(query) ?? undefined;
-  const limit = isBinaryOperation(expression, '>', '>=', '<', '<=')
-    ? evaluateConstantExpression(expression?.args[1])
-    : null;
-  if (limit === null) return '';
-  const [alertKey, conditionKey] = isBinaryOperation(expression, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
-  return `. Remove the comparison from the query. Set \`${alertKey}: ${limit}\` if it describes a failure, as in an alert, or \`${conditionKey}: ${limit}\` if it describes success`;
 };
 
 const readMeasurementInterval = ({ readScalar, report }: MetricFields): number => {

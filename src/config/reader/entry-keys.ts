@@ -1,6 +1,5 @@
 // Checks the keys of an entry in `metrics`, `steps`, `checks` or `load`.
 
-import { findKeyAliasAdvice, type ListEntryKind } from '../hints/input-aliases.ts';
 import type { ReportError } from '../text/reporter.ts';
 import type { MapTree } from '../text/tree.ts';
 import { findClosestName, quoteUserValue, suggestClosestName } from '../text/words.ts';
@@ -8,7 +7,7 @@ import { findClosestName, quoteUserValue, suggestClosestName } from '../text/wor
 /** Reports each key of a map that is not in `validKeys`, with a suggestion. */
 export const reportUnknownKeys = (
   tree: MapTree,
-  entryKind: ListEntryKind,
+
   validKeys: readonly string[],
   report: ReportError,
 ): void => {
@@ -16,7 +15,7 @@ export const reportUnknownKeys = (
     if (!validKeys.includes(key))
       report(
         place,
-        `Unknown key ${quoteUserValue(key)} in \`${tree.place.path}\`${findKeyAliasAdvice(key, entryKind) ?? suggestClosestName(key, validKeys)}`,
+        `Unknown key ${quoteUserValue(key)} in \`${tree.place.path}\`${suggestClosestName(key, validKeys)}`,
       );
   }
 };

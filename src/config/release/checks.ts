@@ -103,7 +103,7 @@ const listKindKeysInCheckEntry = (tree: MapTree): readonly CheckKind[] =>
   CHECK_KINDS.filter((kind) => findMapEntry(tree, kind) !== null);
 
 const reportInvalidCheckKeys = (tree: MapTree, { report }: ConfigReader): void => {
-  reportUnknownKeys(tree, 'check', CHECK_KEYS, report);
+  reportUnknownKeys(tree, CHECK_KEYS, report);
   const presentKinds = listKindKeysInCheckEntry(tree);
   const checkKind = presentKinds.at(-1) ?? 'path';
   if (presentKinds.length === 0 && !hasMisspeltKey(tree, CHECK_KINDS, CHECK_KEYS))

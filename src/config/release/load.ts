@@ -59,7 +59,7 @@ const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReade
     const value = getScalar(key)?.value;
     return typeof value === 'number' ? value : null;
   };
-  reportUnknownKeys(tree, 'load', LOAD_KEYS, report);
+  reportUnknownKeys(tree, LOAD_KEYS, report);
   const [path, body, method] = [getScalar('path'), getScalar('body'), readLoadMethod(getScalar('method'), reader)];
   if (findMapEntry(tree, 'path') === null && !hasMisspeltKey(tree, ['path'], LOAD_KEYS))
     report(tree.place, 'A request needs `path`');

@@ -51,8 +51,6 @@ export const parseManifestObjects = (file: string, text: string, helpers: Manife
     issues: [createConfigFinding('invalid-yaml', { file, line, column, path: '' }, message)],
   });
   if (text.length > MAX_TEXT_BYTES) return reject('The file is larger than 1 MiB');
-  if (/^STATUS: /m.test(text) && /^MANIFEST:/m.test(text))
-    return reject("This is Helm's status output. Use the output of `helm template` or `helm get manifest`");
   const documents = parseManifestWithConversions(text, helpers);
   if (!documents.ok) return reject(describeManifestParseError(documents.problem, text), documents.problem);
   const [duplicate] = documents.value.flatMap(findHarmfulDuplicateKeys);
@@ -117,7 +115,7 @@ const collectManifestObjects = (file: string, documents: readonly ManifestDocume
         const fullPath = [...path, ...innerPath];
         return { file, ...locate(fullPath), path: fullPath.reduce<string>(appendKeyPath, '') };
       };
-      const object = identifyManifestObject(content, at, path.length === 0);
+      const object = identifyManifestObject(content, at);
       const pasted = object.ok ? null : findPasteMistakeInHeader(document);
       if (pasted !== null) return { objects: null, issues: [toPasteFinding(file, '', pasted)] };
       if (object.ok) objects.push(object.value);
@@ -127,58 +125,25 @@ const collectManifestObjects = (file: string, documents: readonly ManifestDocume
   return { objects, issues };
 };
 
-/** Files that are often passed instead of a manifest, identified by a distinctive key. */
-const NON_MANIFEST_FILES: readonly { readonly keys: readonly string[]; readonly advice: string }[] = [
-  {
-    // These keys identify a kustomization file:
-    // https://github.com/kubernetes-sigs/kustomize/blob/master/api/types/kustomization.go
-    keys: ['resources', 'bases', 'patches', 'patchesStrategicMerge', 'images', 'configMapGenerator', 'namePrefix'],
-    advice: 'This is a kustomization. Use the output of `kustomize build`',
-  },
-  // The `services` key identifies a Docker Compose file: https://docs.docker.com/reference/compose-file/services/
-  {
-    keys: ['services'],
-    advice: "This is a Docker Compose file. Convert it with `kompose convert`, and use the app's manifest",
-  },
-  // These keys identify a Helm chart's Chart.yaml: https://helm.sh/docs/topics/charts/#the-chartyaml-file
-  {
-    keys: ['appVersion', 'kubeVersion', 'dependencies'],
-    advice: 'This is a Helm chart definition. Use the output of `helm template`',
-  },
-  // These keys identify a Helm values file. They come from `defaultValues` in
-  // https://github.com/helm/helm/blob/main/pkg/chartutil/create.go
-  {
-    keys: ['replicaCount', 'image', 'ingress', 'autoscaling', 'nameOverride'],
-    advice: 'This is a Helm values file. Use the output of `helm template`',
-  },
-];
-
-const describeWrongFileType = (fields: UnknownRecord): string => {
-  const advice = NON_MANIFEST_FILES.find(({ keys }) => keys.some((key) => key in fields))?.advice;
-  return advice === undefined ? '' : `. ${advice}`;
-};
-
 const identifyManifestObject = (
   content: unknown,
   at: LocatedManifestObject['locate'],
-  isWholeDocument: boolean,
 ): Result<LocatedManifestObject, ConfigFinding> => {
   const reject = (path: DocumentPath, message: string) =>
     problem(createConfigFinding('invalid-yaml', at(path), message));
   const fields = asRecord(content);
   const kind = asString(fields['kind']);
   if (kind === null || asString(fields['apiVersion']) === null) {
-    const fallbackHint =
+    const hint =
       kind === null
-        ? '. Remove any other content from the file'
+        ? '. Remove any other content, and pass a chart as `helm` or a kustomization as `apply`'
         : `. This ${quoteUserValue(kind)} has no \`apiVersion\``;
-    const hint = (isWholeDocument ? describeWrongFileType(fields) : '') || fallbackHint;
     return reject([], `Expected a Kubernetes object with \`apiVersion\`, \`kind\` and \`metadata\`${hint}`);
   }
   const metadata = asRecord(fields['metadata']);
   const name = asString(metadata['name']) ?? asString(metadata['generateName']);
   if (name === null) {
-    const hint = kind === 'Kustomization' ? describeWrongFileType({ resources: [] }) : '';
+    const hint = kind === 'Kustomization' ? '. Pass its folder as `apply`' : '';
     return reject(['metadata'], `The ${quoteUserValue(kind)} has no \`metadata.name\`${hint}`);
   }
   // If `metadata.namespace` is a map instead of a string, the Deployment is rejected. Ignoring the value would send the

@@ -147,14 +147,8 @@ const applyImageToContainer = (
     overriddenContainer === undefined
       ? 'Set `image`, or substitute it beforehand'
       : `\`image\` only covers ${quoteUserValue(overriddenContainer)}. Add the line ${quoteUserValue(`${name}=IMAGE`)}`;
-  // Kustomize merges containers by name, so a patch with a wrong name adds a container without an image:
-  // https://github.com/kubernetes-sigs/kustomize/issues/5118
-  const patchHint =
-    overriddenContainer === undefined
-      ? ''
-      : `. If a patch added this container by mistake, rename it to ${quoteUserValue(overriddenContainer)} in the patch`;
   if (image === undefined || image === null)
-    report(imagePath, `Container ${quoteUserValue(name)} has no image. ${advice}${patchHint}`);
+    report(imagePath, `Container ${quoteUserValue(name)} has no image. ${advice}`);
   else if (typeof image !== 'string')
     report(
       imagePath,

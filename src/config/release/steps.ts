@@ -196,31 +196,13 @@ const readStepsInput = (stepsInput: InputValue, reader: ConfigReader): readonly 
     .filter((item) => item.kind === 'map')
     .map((item) => readStepEntry(item, reader))
     .filter((step) => step !== null);
-  const orderError = findRepeatedWeightProblem(steps) ?? findWeightOrderProblem(steps.map((step) => step.weight));
+  const orderError = findWeightOrderProblem(steps.map((step) => step.weight));
   if (orderError !== null) reader.report(stepsInput.tree.place, orderError);
   return orderError === null && steps.length === stepsInput.tree.items.length ? steps : null;
 };
 
-/**
- * Returns an error that suggests merging consecutive steps of the same weight into one longer step, or null. Repeated
- * weights often come from Argo Rollouts, which has a step for each pause. Dropping the repeats would shorten the time
- * at that weight.
- */
-const findRepeatedWeightProblem = (steps: readonly StepSpec[]): string | null => {
-  const weights = steps.map(({ weight }) => weight);
-  const repeatedWeights = new Set(weights.filter((weight, index) => weight === weights[index - 1]));
-  if (repeatedWeights.size === 0 || weights.some((weight, index) => weight < (weights[index - 1] ?? 0))) return null;
-  const mergedSteps = [...repeatedWeights].map((weight) => {
-    const sameWeightSteps = steps.filter((step) => step.weight === weight);
-    const interval = formatDurationInput(sameWeightSteps.reduce((sum, step) => sum + step.intervalMs, 0));
-    const approval = sameWeightSteps.some((step) => step.needsApproval) ? ', approval: true' : '';
-    return quoteUserValue(`{ weight: ${formatWeightInput(weight)}, interval: ${interval}${approval} }`);
-  });
-  return `Weights must increase, but are ${quoteUserValue(weights.map(formatWeightInput).join(', '))}. Merge repeated weights into one longer step: ${mergedSteps.join(', ')}`;
-};
-
 const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => {
-  reportUnknownKeys(tree, 'step', STEP_KEYS, reader.report);
+  reportUnknownKeys(tree, STEP_KEYS, reader.report);
   const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
   const weightTree = getScalar('weight');
   const weight = weightTree === null ? null : parseWeightInput(weightTree.text.trim());

@@ -35,7 +35,7 @@ const redactFinding = (finding: Finding, redact: (text: string) => string): Find
   where: redact(finding.where),
   message: redact(finding.message),
   advice: finding.advice && redact(finding.advice),
-  ...(finding.snippet && { snippet: { ...finding.snippet, text: redact(finding.snippet.text) } }),
+
   ...(finding.position && {
     position: { ...finding.position, file: redact(finding.position.file), path: redact(finding.position.path) },
   }),

@@ -8,8 +8,7 @@ export const DEFAULT_CONFIG_PATHS: readonly string[] = ['.github/canary.yml', '.
 export type WorkspaceFileResult =
   | { readonly kind: 'read'; readonly text: string }
   | { readonly kind: 'missing' }
-  /** If the path is a folder, `inside` lists the paths of its YAML files. */
-  | { readonly kind: 'refused'; readonly why: string; readonly inside?: readonly string[] };
+  | { readonly kind: 'refused'; readonly why: string };
 
 /**
  * Detects a file's content passed where a path is expected, as some other actions accept it. The message does not quote

@@ -64,6 +64,16 @@ export const suggestClosestName = (name: string, validNames: readonly string[]):
     : `. Did you mean \`${closestName}\`?`;
 };
 
+/** Like `suggestClosestName`, but for the names of inputs, which are too many to list. */
+export const suggestInputName = (name: string, validNames: readonly string[]): string => {
+  if (/^dry[-_]?run$/i.test(name)) return '. Use the `plan` command to run all checks without changing anything';
+  const nameWithoutUrl = name.replace(/[-_]url$/i, '');
+  if (validNames.includes(nameWithoutUrl)) return suggestClosestName(nameWithoutUrl, validNames);
+  return findClosestName(name, validNames) === null
+    ? ". Use a name from docs/reference/inputs.md, or convert another tool's configuration with the `migrate` command"
+    : suggestClosestName(name, validNames);
+};
+
 /** Appends a key or index to a key path. For example, `metrics[1]` and `max` give `metrics[1].max`. */
 export const appendKeyPath = (path: string, key: string | number): string => {
   if (typeof key === 'number') return `${path}[${key}]`;

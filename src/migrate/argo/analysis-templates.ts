@@ -1,9 +1,9 @@
 // Collects the metrics of a Rollout's AnalysisTemplates, and substitutes the analysis arguments into them.
 
 import type { Result } from '../../base/util/units.ts';
-import { CANARY_HASH_PLACEHOLDER, STABLE_HASH_PLACEHOLDER } from '../../config/conversion/version-selectors.ts';
 import { isCredentialName } from '../../config/text/credentials.ts';
 import { substituteTemplateVariables } from '../metrics/variables.ts';
+import { CANARY_HASH_PLACEHOLDER, STABLE_HASH_PLACEHOLDER } from '../metrics/version-selectors.ts';
 import { getRootField, getSpecField, parseFiniteNumber, type SourceField, type SourceObject } from '../read/field.ts';
 import { ANALYSIS_TEMPLATE_KIND, CLUSTER_ANALYSIS_TEMPLATE_KIND, findReferencedSource } from '../read/sources.ts';
 import { buildMissingReferenceRow, type MigrationContext } from '../release.ts';

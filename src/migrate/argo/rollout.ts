@@ -1,6 +1,6 @@
 import { asStringMap } from '../../base/kube/selecting.ts';
-import type { CanaryIdentifiers } from '../../config/conversion/version-selectors.ts';
 import { convertAlertProvider } from '../alerts.ts';
+import type { CanaryIdentifiers } from '../metrics/version-selectors.ts';
 import { getRootField, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import {
   buildImageInputRow,

@@ -1,5 +1,4 @@
 import { ok, problem, type Result } from '../../base/util/units.ts';
-import type { CanaryIdentifiers } from '../../config/conversion/version-selectors.ts';
 import { toRunnerReachableUrl } from '../metrics/connection.ts';
 import {
   buildDryRunConfig,
@@ -7,6 +6,7 @@ import {
   type MetricConversionContext,
   validateConvertedMetric,
 } from '../metrics/threshold-metric.ts';
+import type { CanaryIdentifiers } from '../metrics/version-selectors.ts';
 import type { SourceField } from '../read/field.ts';
 import { applyFieldMappings, type ConfigValues, type FieldMappings, Row } from '../row.ts';
 import { type ArgoMetric, readMetricSetting } from './analysis-templates.ts';

@@ -1,6 +1,6 @@
 import { recogniseQuery } from '../../base/promql/recognise.ts';
-import { isSingleSeriesQuery } from '../../config/conversion/query-shape.ts';
 import type { ConfigValues } from '../row.ts';
+import { isSingleSeriesQuery } from './query-shape.ts';
 import { formatPercentSetting, type ThresholdRange } from './threshold-metric.ts';
 
 /**

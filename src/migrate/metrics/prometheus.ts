@@ -1,20 +1,14 @@
 import { problem } from '../../base/util/units.ts';
+import { formatBacktickList } from '../../config/text/words.ts';
+import { type ConfigValues, Row } from '../row.ts';
+import { convertRatioToErrorCounters } from './error-ratio.ts';
 import {
   isRangeSensitiveQuery,
   isSingleSeriesQuery,
   isTrafficDependentTotal,
   listExpressionOperands,
   parseRootExpression,
-} from '../../config/conversion/query-shape.ts';
-import {
-  getSyntaxNodeText,
-  mergeCanaryAndStableQueries,
-  type QuerySyntaxNode,
-  rewriteQueryWithVersionPlaceholders,
-} from '../../config/conversion/version-selectors.ts';
-import { formatBacktickList } from '../../config/text/words.ts';
-import { type ConfigValues, Row } from '../row.ts';
-import { convertRatioToErrorCounters } from './error-ratio.ts';
+} from './query-shape.ts';
 import {
   buildDryRunConfig,
   COMPARED_WITH_STABLE_NOTE,
@@ -25,6 +19,12 @@ import {
   type ThresholdMetric,
   validateConvertedMetric,
 } from './threshold-metric.ts';
+import {
+  getSyntaxNodeText,
+  mergeCanaryAndStableQueries,
+  type QuerySyntaxNode,
+  rewriteQueryWithVersionPlaceholders,
+} from './version-selectors.ts';
 
 /**
  * The condition `> 0` is converted to a minimum this small. Such a minimum only requires some traffic, so the canary

@@ -1,12 +1,12 @@
 // Holds the types and helpers that the conversions for all metrics providers share.
 import { ok, problem, type Result } from '../../base/util/units.ts';
-import type { CanaryIdentifiers } from '../../config/conversion/version-selectors.ts';
 import { validateGeneratedConfig } from '../print/check.ts';
 import { mergeConversionRowsIntoConfig } from '../print/merge-rows.ts';
 import type { SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
 import { type ConfigValues, Row } from '../row.ts';
 import { convertAddress } from './connection.ts';
+import type { CanaryIdentifiers } from './version-selectors.ts';
 
 export type ThresholdRange = { readonly min?: number; readonly max?: number };
 

@@ -1,11 +1,4 @@
 import { problem } from '../../base/util/units.ts';
-import {
-  CANARY_HASH_PLACEHOLDER,
-  type CanaryIdentifiers,
-  NO_VERSION_LABEL_REASON,
-  READS_STABLE_REASON,
-  STABLE_HASH_PLACEHOLDER,
-} from '../../config/conversion/version-selectors.ts';
 import { hasPerVersionPlaceholder } from '../../config/metrics/syntax.ts';
 import { isDnsSubdomain } from '../../config/text/names.ts';
 import { formatBacktickList } from '../../config/text/words.ts';
@@ -20,6 +13,13 @@ import {
   type ThresholdMetric,
   validateConvertedMetric,
 } from './threshold-metric.ts';
+import {
+  CANARY_HASH_PLACEHOLDER,
+  type CanaryIdentifiers,
+  NO_VERSION_LABEL_REASON,
+  READS_STABLE_REASON,
+  STABLE_HASH_PLACEHOLDER,
+} from './version-selectors.ts';
 
 /** The metrics provider that a Flagger or Argo Rollouts metric queries. */
 export interface SourceProvider {

@@ -109,7 +109,7 @@ owner-and-name-came-out-empty:
     image: ghcr.io//:sha-8cc8e90
   rules: [invalid-image]
 plus-in-the-tag:
-  scenario: an image tag that contains `+` is rejected, and the error points to that character
+  scenario: an image tag that contains `+` is rejected
   source: https://github.com/vllm-project/production-stack/issues/163
   with:
     image: ghcr.io/acme/web:0.0.11.dev4+ge10ec06

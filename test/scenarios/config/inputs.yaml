@@ -1,5 +1,5 @@
 analysis-of-flagger-in-the-file:
-  scenario: Flagger's `stepWeight` and `maxWeight` in the config file are rejected, and the error suggests `weights`
+  scenario: Flagger's `stepWeight` and `maxWeight` in the config file are rejected, and the error points to `migrate`
   source: https://github.com/fluxcd/flagger/issues/997
   with:
     prometheus: "{{store}}"
@@ -11,7 +11,7 @@ analysis-of-flagger-in-the-file:
       stepWeight: 20
       maxWeight: 50
   rules: [invalid-config-key]
-  shows: [stepWeight, maxWeight, "`weights: "]
+  shows: [stepWeight, maxWeight, "`migrate`"]
 analysis-template-as-job:
   scenario: an Argo Rollouts AnalysisTemplate as the `job` of a check is rejected, and the error names its kind
   source: https://github.com/argoproj/argo-rollouts/issues/774
@@ -77,23 +77,6 @@ buffer-in-bare-minutes:
     keep-stable: "15"
   rules: [invalid-duration]
   shows: [keep-stable, 15m]
-canary-percentage:
-  scenario: the unknown input `canary-percentage` is rejected, and the error suggests `weights`
-  source: https://github.com/imran-siddique/agent-sre
-  with:
-    canary-percentage: '10'
-  env:
-    GITHUB_ACTION_REPOSITORY: acme/canary-rollout
-    GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
-  files:
-    .github/workflows/release.yml: |
-      jobs:
-        release:
-          steps:
-            - uses: acme/canary-rollout@v1
-              with: { canary-percentage: '10' }
-  rules: [unknown-input]
-  shows: ["`weights`"]
 checkbox-for-the-mode:
   scenario: "`mode: true` from a ticked checkbox is rejected, and the error suggests `dry-run`"
   source: https://github.com/jdx/aube/pull/586
@@ -148,7 +131,7 @@ config-without-a-checkout:
     config: .github/canary.prod.yml
   rules: [invalid-config-file]
 curl-as-a-check:
-  scenario: a curl command in `checks` is rejected, and the error suggests its path alone
+  scenario: a curl command in `checks` is rejected, and the error shows the form of a path
   source: https://github.com/fluxcd/flagger/issues/247
   with:
     checks: curl -sf http://web-canary.shop/healthz
@@ -183,7 +166,7 @@ deployments-in-braces:
   rules: [invalid-name]
   shows: ["{web,api}"]
 duration-of-a-step:
-  scenario: a step with the key `duration` is rejected, and the error suggests `interval`
+  scenario: a step with the key `duration` is rejected, and the error lists `interval`
   source: https://github.com/argoproj/argo-rollouts/issues/1713
   with:
     prometheus: "{{store}}"
@@ -228,26 +211,6 @@ inputs-of-k8s-deploy:
               with: { manifests: deploy/deployment.yaml, images: "ghcr.io/acme/web:2" }
   rules: [missing-input, unknown-input]
   shows: ["`images`", "`manifests`"]
-insecure-store:
-  scenario: the unknown input `insecure` is rejected, and the error suggests `prometheus-ca`
-  source: https://github.com/argoproj/argo-rollouts/issues/2913
-  with:
-    metrics: |
-      - preset: auto
-    insecure: 'true'
-    prometheus: '{{store}}'
-  env:
-    GITHUB_ACTION_REPOSITORY: acme/canary-rollout
-    GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
-  files:
-    .github/workflows/release.yml: |
-      jobs:
-        release:
-          steps:
-            - uses: acme/canary-rollout@v1
-              with: { insecure: 'true' }
-  rules: [unknown-input]
-  shows: [prometheus-ca]
 kind-of-the-route-typo:
   scenario: a typo in the route kind is rejected, and the error suggests the closest kind
   source: docs/routers/README.md
@@ -256,7 +219,7 @@ kind-of-the-route-typo:
   rules: [invalid-route]
   shows: ["`httproute`"]
 kube-config-base64-input:
-  scenario: the input `kube-config-base64` is rejected without printing its value, and the error suggests `kubeconfig`
+  scenario: the input `kube-config-base64` is rejected without printing its value
   source: https://github.com/Vasio-NL/custom-k8s-deploy-action (README.md)
   with:
     kube-config-base64: "YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCg=="
@@ -271,7 +234,7 @@ kube-config-base64-input:
             - uses: acme/canary-rollout@v1
               with: { kube-config-base64: "YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCg==" }
   rules: [unknown-input]
-  shows: ["`kubeconfig`"]
+  shows: ["`kube-config-base64`"]
   hides: [YXBpVmVyc2lvbjog]
 kubeconfig-in-the-config-input:
   scenario: a kubeconfig passed as `config` is rejected without being printed, and the error suggests `kubeconfig`
@@ -338,19 +301,8 @@ pattern-for-a-cohort:
       - preset: auto
   rules: [invalid-traffic-match]
   shows: [match]
-pause-in-a-step:
-  scenario: a step with the Argo Rollouts key `pause` is rejected, and the error suggests `interval`
-  source: https://github.com/argoproj/argo-rollouts/issues/163
-  with:
-    weights: ""
-    interval: ""
-    steps: |
-      - { weight: 20, pause: 5m }
-      - { weight: 50, pause: 5m }
-  rules: [invalid-steps]
-  shows: [interval]
 percentage-of-k8s-deploy:
-  scenario: the Azure/k8s-deploy input `percentage` is rejected, and the error suggests `weights`
+  scenario: the Azure/k8s-deploy input `percentage` is rejected, and the error points to `migrate`
   source: https://github.com/Azure/k8s-deploy/issues/101
   with:
     strategy: canary
@@ -366,9 +318,9 @@ percentage-of-k8s-deploy:
             - uses: acme/canary-rollout@v1
               with: { strategy: canary, percentage: 20 }
   rules: [unknown-input]
-  shows: ["`percentage`", "`weights`"]
+  shows: ["`percentage`", "`migrate`"]
 private-cluster-of-aks:
-  scenario: k8s-deploy's private cluster inputs are rejected, with a hint that the runner must reach the API server
+  scenario: k8s-deploy's private cluster inputs are rejected, and the error points to `migrate`
   source: https://github.com/Azure/k8s-deploy/issues/322
   with:
     prometheus: "{{store}}"
@@ -386,7 +338,7 @@ private-cluster-of-aks:
             - uses: acme/canary-rollout@v1
               with: { private-cluster: true, resource-group: shop-prod, name: shop-aks }
   rules: [unknown-input]
-  shows: [private-cluster, API server]
+  shows: [private-cluster, "`migrate`"]
 reject-as-a-command:
   scenario: k8s-deploy's `reject` as `command` is rejected, and the error suggests `abort`
   source: Azure/k8s-deploy, README.md
@@ -472,7 +424,7 @@ step-that-scales-the-canary:
   rules: [invalid-steps]
   shows: ["`replicas`", "`approval`"]
 steps-of-argo:
-  scenario: steps in Argo Rollouts syntax are rejected, and the errors suggest `weight` and `interval`
+  scenario: steps in Argo Rollouts syntax are rejected, and one error points to `migrate`
   source: https://github.com/deployah-dev/deployah/issues/34
   with:
     prometheus: "{{store}}"
@@ -484,8 +436,8 @@ steps-of-argo:
       - pause: {}
     metrics: |
       - preset: auto
-  rules: [invalid-steps, invalid-type]
-  shows: ["`weight`", "`interval`"]
+  rules: [invalid-steps]
+  shows: ["`migrate`"]
 team-as-approver:
   scenario: a GitHub team in `approvers` is rejected, and the error suggests listing its members
   source: https://github.com/trstringer/manual-approval/issues/101
@@ -498,21 +450,6 @@ team-as-approver:
     metrics: |
       - preset: auto
   rules: [invalid-input, invalid-steps]
-three-pauses-at-one-weight:
-  scenario: three steps with the same weight are rejected, and the error suggests one longer step
-  source: https://github.com/argoproj/argo-rollouts/issues/3015
-  with:
-    prometheus: "{{store}}"
-    weights: ""
-    interval: ""
-    steps: |
-      - { weight: 20, interval: 50s }
-      - { weight: 20, interval: 40s }
-      - { weight: 20, interval: 40s }
-    metrics: |
-      - preset: auto
-  rules: [invalid-steps]
-  shows: ["{ weight: 20, interval: 2m10s }"]
 timeout-of-kubectl:
   scenario: "`timeout: 5m` is rejected as too short for the default steps, and the error suggests `ready-timeout`"
   source: kubectl rollout status --timeout
@@ -523,7 +460,7 @@ timeout-of-kubectl:
   rules: [conflicting-inputs]
   shows: [ready-timeout]
 token-of-github-and-a-container:
-  scenario: the unknown inputs `token` and `container` are rejected with suggestions, and the token is not printed
+  scenario: the unknown inputs `token` and `container` are rejected, and the token is not printed
   source: the README of a public action called Deploy to Kubernetes, whose token is that of GitHub
   with:
     prometheus: "{{store}}"
@@ -540,7 +477,7 @@ token-of-github-and-a-container:
             - uses: acme/canary-rollout@v1
               with: { container: web, token: ghs_0123456789abcdefghijklmnopqrstuvwxyz }
   rules: [unknown-input]
-  shows: [github-token, container]
+  shows: ["`token`", "`container`"]
   hides: [ghs_0123456789]
 two-deployments:
   scenario: two names in `deployment` are rejected, and the error suggests one job per Deployment

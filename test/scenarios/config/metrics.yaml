@@ -1,19 +1,3 @@
-alerting-rule-as-metric:
-  scenario: a Prometheus alerting rule in `metrics` is rejected, and the error suggests `query` and `max`
-  source: https://github.com/bitnami/charts/issues/9028
-  with:
-    prometheus: "{{store}}"
-    metrics: |
-      - alert: TooManyErrors
-        expr: sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) > 3
-        for: 0m
-        labels:
-          severity: critical
-        annotations:
-          summary: Too many errors
-  rules: [invalid-metric, invalid-type]
-  shows: [query, max]
-  hides: ["`external`"]
 both-versions-read-the-same:
   scenario: counters that select the same series for canary and stable are rejected, and the error suggests `{{pods}}`
   source: https://github.com/juspay/hyperswitch-helm/pull/308
@@ -67,9 +51,9 @@ job-with-a-slash-of-the-collector:
     image: ghcr.io/acme/web:2-bad50
     metrics: |
       - name: errors
-        requests: rate(http_server_request_duration_seconds_count{job="shop/web"}[1h])
-        failures: rate(http_server_request_duration_seconds_count{job="shop/web", http_response_status_code=~"5.."}[1h])
-  rules: [metric-compares-with-itself, query-normalised, query-same-for-both-versions]
+        requests: http_server_request_duration_seconds_count{job="shop/web"}
+        failures: http_server_request_duration_seconds_count{job="shop/web", http_response_status_code=~"5.."}
+  rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: ["{{pods}}"]
 limit-of-a-preset:
   scenario: "`max` on a preset is rejected, and the error suggests `ceiling` or `bound`"

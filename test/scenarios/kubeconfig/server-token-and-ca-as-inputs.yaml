@@ -1,4 +1,4 @@
-scenario: the unknown inputs `server`, `token` and `ca` are rejected, and the error suggests `kubeconfig`
+scenario: the unknown inputs `server`, `token` and `ca` are rejected
 source: https://github.com/danielgormly/drone-plugin-kube/issues/10
 base: [deployment, service, httproute]
 with:
@@ -17,5 +17,5 @@ files:
             with: { server: "{{server}}", token: sandbox-reader-52be07a1, ca: "LS0tLS1CRUdJTg==" }
 ends: rejected invalid-config
 rules: [unknown-input]
-shows: [kubeconfig]
+shows: ["`server`", "`token`", "`ca`"]
 hides: [sandbox-reader-52be07a1]

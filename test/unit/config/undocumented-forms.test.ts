@@ -9,6 +9,8 @@ const BASE_INPUTS = { ...VALID_INPUTS, prometheus: 'https://metrics.example', me
 const parseInput = (name: string, value: string) =>
   parseConfigToSpec({ inputs: { ...BASE_INPUTS, [name]: value }, unknownInputs: [], file: null }, ADAPTER_CATALOG);
 
+const buildQueryMetric = (query: string): string => JSON.stringify({ name: 'a', query, max: 1 });
+
 /** Each row has an input, the form that its error must show, and the values that get this error. */
 const REJECTED_FORMS: readonly (readonly [name: string, documentedForm: string, ...values: string[]])[] = [
   [
@@ -37,6 +39,11 @@ const REJECTED_FORMS: readonly (readonly [name: string, documentedForm: string, 
   ['metrics', '`0.5`', ...['"< 5"', '"0,5"', '"5"', '5 seconds'].map((max) => `{ name: a, query: a, max: ${max} }`)],
   ['metrics', '`- preset: auto`', 'metrics:\n- preset: auto'],
   ['metrics', '`frameworks`', '- preset: gin', '- preset: Frameworks'],
+  ['metrics', '`{{window}}`', buildQueryMetric('rate(a[$__range])'), buildQueryMetric('rate(a[{{ interval }}])')],
+  ['metrics', '`=~`', buildQueryMetric('a{pod="{{pods}}"}')],
+  ['metrics', '`code="500"`', buildQueryMetric('a{b=“c”}'), buildQueryMetric('a{b=\\"c\\"}')],
+  ['metrics', '"5\\\\d\\\\d"', buildQueryMetric('a{code=~"5\\d\\d"}')],
+  ['metrics', 'Use `a_total`', '{ name: a, requests: "sum(rate(a_total[1m]))", failures: b_total }'],
   ['sticky', '`true`', 'always', 'yes', 'True'],
   ['strategy', '`blue-green`', 'Blue/Green'],
   ['interval', '`1h30m`', '1 min', '60 s', '5M'],
@@ -94,5 +101,48 @@ test.each([
   expect(parseInput('prometheus-headers', text)).toMatchObject({
     spec: { providers: { prometheus: { headers: Object.entries(headers) } } },
     warnings: [],
+  });
+});
+
+describe('a pasted configuration of Flagger or Argo Rollouts', () => {
+  const FLAGGER_METRICS = `- { name: request-success-rate, thresholdRange: { min: 99 }, interval: 1m }
+- { name: p99, templateRef: { name: latency }, thresholdRange: { max: 500 } }`;
+  const TEMPLATE = `apiVersion: flagger.app/v1beta1
+kind: MetricTemplate
+spec: { provider: { type: prometheus, address: "https://hidden.example" }, query: up }
+`;
+  const ONE_ERROR = [{ message: expect.stringContaining('`migrate`') }];
+
+  test.each([
+    ['metrics', FLAGGER_METRICS],
+    ['metrics', TEMPLATE],
+    ['metrics', `${TEMPLATE}---\n${TEMPLATE}`],
+    ['metrics', buildQueryMetric('rate(a{pod=~"{{ target }}-.*"}[{{ interval }}])')],
+    ['metrics', '- { name: a, successCondition: "result[0] > 1", provider: { prometheus: { query: hidden } } }'],
+    ['steps', '- setWeight: 20\n- pause: { duration: 1m }'],
+  ])('gets one error in `%s` that points to `migrate`, for %j', (name, text) => {
+    const errors = listConfigErrors(parseInput(name, text));
+
+    expect(errors).toMatchObject(ONE_ERROR);
+    expect(JSON.stringify(errors)).not.toContain('hidden');
+  });
+
+  test.each([`metrics:\n${FLAGGER_METRICS}`, TEMPLATE, `${TEMPLATE}---\n${TEMPLATE}`])(
+    'gets one error in the config file that points to `migrate`, for %j',
+    (text) => {
+      const config = { inputs: VALID_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } };
+
+      expect(listConfigErrors(parseConfigToSpec(config, ADAPTER_CATALOG))).toMatchObject(ONE_ERROR);
+    },
+  );
+
+  test.each([{ 'skip-analysis': 'true' }, { command: 'abort' }])('does not block a run with %j', (otherInputs) => {
+    const config = {
+      inputs: { ...VALID_INPUTS, ...otherInputs, metrics: FLAGGER_METRICS },
+      unknownInputs: [],
+      file: null,
+    };
+
+    expect(listConfigErrors(parseConfigToSpec(config, ADAPTER_CATALOG))).toEqual([]);
   });
 });

@@ -36,17 +36,6 @@ describe('a valid query', () => {
   });
 });
 
-describe('an invalid query that can be corrected', () => {
-  test("replaces Grafana's `$__range` with a warning, and leaves valid label values unchanged", () => {
-    const { metric, warnings } = parseQueryMetric('sum(rate(r{pod=~"{{pods}}", title="it’s"}[$__range]))', { max: 1 });
-
-    expect(metric?.query).toBe('sum(rate(r{pod=~"{{pods}}", title="it’s"}[{{window}}]))');
-    expect(warnings).toMatchObject([
-      { rule: 'query-normalised', message: expect.stringContaining(metric?.query ?? '') },
-    ]);
-  });
-});
-
 describe('a threshold with a unit', () => {
   const [SUCCESS_RATE, TOTAL_RATE] = [
     'sum(rate(r{pod=~"{{pods}}", outcome="SUCCESS"}[5m]))',

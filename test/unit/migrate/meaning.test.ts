@@ -1,8 +1,8 @@
 // Tests that `migrate` either preserves a setting's meaning, or reports the difference in a row of its summary.
 
 import { describe, expect, test } from 'vitest';
-import { isSingleSeriesQuery, isTrafficDependentTotal } from '../../../src/config/conversion/query-shape.ts';
 import { parseArgoCondition } from '../../../src/migrate/argo/condition.ts';
+import { isSingleSeriesQuery, isTrafficDependentTotal } from '../../../src/migrate/metrics/query-shape.ts';
 import { NARROWED_TO_CANARY_NOTE } from '../../../src/migrate/metrics/threshold-metric.ts';
 import {
   ARGO_ISTIO_ROUTING,

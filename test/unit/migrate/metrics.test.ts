@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { parseArgoCondition } from '../../../src/migrate/argo/condition.ts';
+import { toRunnerReachableUrl } from '../../../src/migrate/metrics/connection.ts';
+import { convertRatioToErrorCounters } from '../../../src/migrate/metrics/error-ratio.ts';
 import {
   CANARY_HASH_PLACEHOLDER,
   READS_STABLE_REASON,
   rewriteQueryWithVersionPlaceholders,
   STABLE_HASH_PLACEHOLDER,
-} from '../../../src/config/conversion/version-selectors.ts';
-import { parseArgoCondition } from '../../../src/migrate/argo/condition.ts';
-import { toRunnerReachableUrl } from '../../../src/migrate/metrics/connection.ts';
-import { convertRatioToErrorCounters } from '../../../src/migrate/metrics/error-ratio.ts';
+} from '../../../src/migrate/metrics/version-selectors.ts';
 import { renderMigrationLog, renderMigrationSummary } from '../../../src/migrate/print/report.ts';
 import {
   ARGO_ISTIO_ROUTING,

@@ -196,7 +196,6 @@ export const CONFIG_CATALOG = {
   'query-version-suffix': defineConfigWarning(
     'A placeholder is followed by `-primary` or `-canary`. Remove the suffix: the query runs once per version.',
   ),
-  'query-normalised': defineConfigWarning('A pasted query was rewritten to be valid. Write it as the message shows.'),
   'query-unexpanded-variable': defineConfigError(
     'A matcher holds a Grafana or shell variable. Use a placeholder, such as `{{namespace}}`.',
   ),

@@ -1,5 +1,5 @@
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { isAbsolute, join, posix, relative, sep } from 'node:path';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { isAbsolute, join, relative, sep } from 'node:path';
 import { decodeText } from '../../../base/util/decode-text.ts';
 import { ok, type Result } from '../../../base/util/units.ts';
 
@@ -8,16 +8,7 @@ const DEFAULT_MAX_FILE_KIB = 256;
 export type WorkspaceFile =
   | { readonly kind: 'read'; readonly text: string }
   | { readonly kind: 'missing' }
-  | { readonly kind: 'refused'; readonly why: string; readonly inside?: readonly string[] };
-
-/** The file names are only used for a hint in an error message, so a folder that cannot be listed counts as empty. */
-const listYamlFileNames = (folder: string): readonly string[] => {
-  try {
-    return readdirSync(folder).filter((name) => /\.ya?ml$/i.test(name));
-  } catch {
-    return [];
-  }
-};
+  | { readonly kind: 'refused'; readonly why: string };
 
 /** Returns true if an existing path is the workspace or is inside it, after symlinks are resolved. */
 export const isInsideWorkspace = (workspace: string, fullPath: string): boolean => {
@@ -38,7 +29,6 @@ export const readWorkspaceFile = (workspace: string, path: string, limitKib = DE
     return {
       kind: 'refused',
       why: `\`${path}\` is a directory. Specify one file in it, or a file with the output of \`kustomize build\``,
-      inside: listYamlFileNames(fullPath).map((name) => posix.join(path, name)),
     };
   if (!stat.isFile()) return { kind: 'refused', why: `\`${path}\` is not a file` };
   if (stat.size > limitKib * 1024) return { kind: 'refused', why: `\`${path}\` is larger than ${limitKib} KiB` };

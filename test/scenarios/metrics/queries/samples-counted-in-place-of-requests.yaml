@@ -1,4 +1,4 @@
-scenario: a bad version is rolled back by a ratio of `count_over_time` over Grafana's `$__range`
+scenario: a bad version is rolled back by a ratio of `count_over_time`
 source: https://github.com/chainstacklabs/compare-dashboard-functions/pull/85
 base: [deployment-own-registry, service, httproute]
 with:
@@ -6,8 +6,7 @@ with:
   metrics: |
     - name: errors
       query: |
-        sum(count_over_time(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code="200"}[$__range])) / sum(count_over_time(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[$__range]))
+        sum(count_over_time(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code="200"}[{{window}}])) / sum(count_over_time(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[{{window}}]))
       min: 0.95
 users: httproute/web
 ends: rolled-back metric-failed
-rules: [query-normalised]

@@ -107,7 +107,7 @@ rates instead of counters:
         requests: sum(rate(a{pod=~"{{pods}}"}[1m]))
         failures: rate(a{pod=~"{{pods}}"}[1m]) + rate(b{pod=~"{{pods}}"}[1m])
 
-unambiguous mistakes that are rewritten:
+queries in the forms of dashboards and Flagger:
   file: |
     metrics:
       - { name: dashboard, max: 1, query: 'sum(rate(x{pod=~"{{pods}}"}[$__rate_interval]))' }

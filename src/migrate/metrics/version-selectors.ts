@@ -1,6 +1,6 @@
 import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../base/promql/tree.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
-import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
+import { hasPerVersionPlaceholder } from '../../config/metrics/syntax.ts';
 
 /** These placeholders stand for the pod template hashes, which Argo Rollouts only knows during a rollout. */
 export const CANARY_HASH_PLACEHOLDER = 'HASH_OF_CANARY';

@@ -2,7 +2,7 @@
 // range.
 
 import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../base/promql/tree.ts';
-import { getRootExpressionNode } from '../metrics/syntax.ts';
+import { getRootExpressionNode } from '../../config/metrics/syntax.ts';
 import {
   getSyntaxNodeText,
   listLabelMatcherNodes,

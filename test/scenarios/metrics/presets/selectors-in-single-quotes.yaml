@@ -1,4 +1,4 @@
-scenario: a bad version is rolled back by `increase` expressions that are summed by workload and use single quotes
+scenario: a bad version is rolled back by selectors by workload that use single quotes
 source: https://github.com/iter8-tools/iter8-analytics/issues/114
 base: [deployment, service]
 with:
@@ -6,8 +6,8 @@ with:
   interval: 20s
   metrics: |
     - name: errors
-      requests: sum(increase(istio_requests_total{reporter='source',destination_workload='{{deployment}}'}[{{window}}])) by (destination_service_namespace,destination_workload)
-      failures: sum(increase(istio_requests_total{reporter='source',destination_workload='{{deployment}}',response_code=~'5..'}[{{window}}])) by (destination_service_namespace,destination_workload)
+      requests: istio_requests_total{reporter='source',destination_workload='{{deployment}}'}
+      failures: istio_requests_total{reporter='source',destination_workload='{{deployment}}',response_code=~'5..'}
 relabel:
   - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: istio_requests_total }
   - { target_label: reporter, replacement: source }
@@ -18,7 +18,6 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: virtualservice/web
 ends: rolled-back metric-failed
-rules: [query-normalised]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService
