@@ -13,11 +13,12 @@ import { isKeyOverridden } from './fleet/environments.ts';
 import { CONTROLLER_SYNTAX_MESSAGE, findControllerSyntax, hasControllerResource } from './hints/controller-syntax.ts';
 import { checkInputTypes } from './inputs/config-file-shape.ts';
 import { getInputDefinition, INPUT_NAMES, type InputName, isInputName } from './inputs/inputs.ts';
-import { normaliseYamlListInput, YAML_INPUTS } from './normalise-yaml-lists.ts';
+import { findQueryBeyondLimit } from './metrics/query-limits.ts';
+import { convertMetricNumbers, normaliseYamlListInput, YAML_INPUTS } from './normalise-yaml-lists.ts';
 import type { ConfigReader, InputValue } from './reader/fields.ts';
 import type { WorkspaceFileResult } from './text/path.ts';
 import { type ReportIssue, reportIssuesTo } from './text/reporter.ts';
-import { createInputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
+import { createInputTree, type MapTree, parseEmbeddedYaml, parseYaml, type Tree } from './text/tree.ts';
 import { quoteUserValue, suggestInputName } from './text/words.ts';
 
 /** The user's inputs and config file as unparsed text. */
@@ -72,16 +73,10 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
     inputs.set(name, parseWorkflowInput(name, text.inputs[name] ?? '', issues));
 
   const values = mergeInputsOverFile(inputs, file?.tree ?? null);
-  const skipAnalysis = values.get('skip-analysis')?.tree;
-  for (const name of ['metrics', 'steps'] as const) {
-    const value = values.get(name);
-    const refusal = value === undefined ? null : findListRefusal(name, value.tree);
-    if (refusal === null) continue;
-    // A hotfix ignores both inputs, so it is not held up by them.
-    if (skipAnalysis?.kind !== 'scalar' || skipAnalysis.text.trim() !== 'true') issues.push(refusal);
-    values.delete(name);
-    inputs.set(name, null);
-  }
+  for (const name of expandYamlLists(values, issues)) inputs.set(name, null);
+  for (const name of removeRefusedLists(values, issues)) inputs.set(name, null);
+  const metrics = values.get('metrics');
+  if (metrics !== undefined) values.set('metrics', { ...metrics, tree: convertMetricNumbers(metrics.tree) });
   const typeErrorPaths = reportTypeErrors(values, issues);
 
   return {
@@ -120,12 +115,12 @@ const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding
     return null;
   }
   issues.push(...parsedYaml.issues);
-  if (parsedYaml.tree !== null) return normaliseYamlListInput(name, parsedYaml.tree);
+  if (parsedYaml.tree !== null) return parsedYaml.tree;
   if (parsedYaml.issues.length > 0) return null;
 
   // YAML that has only comments is read as null, so that the input's schema rejects it.
   const blankTree = createInputTree(name, '');
-  return normaliseYamlListInput(name, { ...blankTree, value: null, place: { ...blankTree.place, path: name } });
+  return { ...blankTree, value: null, place: { ...blankTree.place, path: name } };
 };
 
 /** GitHub renders an array or object as these words. Source: actions/runner, Expressions2/EvaluationResult.cs. */
@@ -146,9 +141,45 @@ const findInputSyntaxProblem = (name: InputName, text: string): string | null =>
   return `Expected values separated by commas or newlines, not JSON or YAML. For example: \`${name}: ${getInputDefinition(name).example}\``;
 };
 
+/** Turns each YAML input in `values` into a list of maps. Removes those that are not valid YAML, and returns their names. */
+const expandYamlLists = (values: Map<string, InputValue>, issues: ConfigFinding[]): readonly string[] => {
+  const removedNames: string[] = [];
+  for (const [name, value] of values) {
+    if (!YAML_INPUTS.includes(name)) continue;
+    const parsedYaml = parseEmbeddedYaml(value.tree);
+    issues.push(...parsedYaml.issues);
+    if (parsedYaml.tree === null) removedNames.push(name);
+    else values.set(name, { ...value, tree: normaliseYamlListInput(name, parsedYaml.tree) });
+  }
+  for (const name of removedNames) values.delete(name);
+  return removedNames;
+};
+
+/**
+ * Reports a `metrics` or `steps` that cannot be read as one error, and removes it from `values` so that it causes no
+ * others. Returns the names that it removed.
+ */
+const removeRefusedLists = (values: Map<string, InputValue>, issues: ConfigFinding[]): readonly InputName[] => {
+  const skipAnalysis = values.get('skip-analysis')?.tree;
+  const isAnalysisSkipped = skipAnalysis?.kind === 'scalar' && skipAnalysis.text.trim() === 'true';
+  const removedNames: InputName[] = [];
+  for (const name of ['metrics', 'steps'] as const) {
+    const tree = values.get(name)?.tree;
+    const refusal = tree === undefined ? null : findListRefusal(name, tree);
+    if (refusal === null) continue;
+    // A hotfix ignores both inputs, so it is not held up by them.
+    if (!isAnalysisSkipped) issues.push(refusal);
+    values.delete(name);
+    removedNames.push(name);
+  }
+  return removedNames;
+};
+
 /** Returns an error that replaces all others of `metrics` or `steps`, or null. */
 const findListRefusal = (name: 'metrics' | 'steps', tree: Tree): ConfigFinding | null => {
   const rule = name === 'metrics' ? 'invalid-metric' : 'invalid-steps';
+  const query = findQueryBeyondLimit(tree);
+  if (query !== null) return createConfigFinding(rule, query.place, query.message);
   const pastedEntry = findControllerSyntax(tree);
   if (pastedEntry === undefined) return null;
   const example = name === 'metrics' ? '- { name: errors, query: …, max: 1% }' : '- { weight: 5, interval: 60s }';
@@ -194,7 +225,7 @@ const mergeInputsOverFile = (
     const isOverridden = isKeyOverridden(entry.key, [...inputs.keys()]);
     if (!isOverridden)
       values.set(entry.key, {
-        tree: normaliseYamlListInput(entry.key, entry.value),
+        tree: entry.value,
         source: 'file',
       });
   }

@@ -2,14 +2,7 @@
 
 import { parseThresholdInQueryUnit } from './hints/numbers.ts';
 import type { InputName } from './inputs/inputs.ts';
-import {
-  type MapTree,
-  mapTreePositions,
-  parseEmbeddedYaml,
-  type ScalarTree,
-  type Tree,
-  type YamlMapEntry,
-} from './text/tree.ts';
+import { type MapTree, mapTreePositions, type ScalarTree, type Tree, type YamlMapEntry } from './text/tree.ts';
 
 /**
  * The inputs whose value is a YAML list of maps. They are parsed as YAML, with line and column numbers relative to the
@@ -22,11 +15,9 @@ export const YAML_INPUTS: readonly string[] = ['metrics', 'steps', 'checks', 'lo
  * and bare paths in `checks` and `load`. Anything else is left for the input's schema to reject.
  */
 export const normaliseYamlListInput = (name: string, tree: Tree): Tree => {
-  if (!YAML_INPUTS.includes(name)) return tree;
-  const parsedTree = (tree.kind === 'scalar' ? parseEmbeddedYaml(tree) : null) ?? tree;
-  const items = listEntries(name, parsedTree);
-  if (items === null) return parsedTree;
-  return { kind: 'list', items: name === 'metrics' ? items.map(convertMetricNumbers) : items, place: parsedTree.place };
+  const items = listEntries(name, tree);
+  if (items === null) return tree;
+  return { kind: 'list', items, place: tree.place };
 };
 
 const listEntries = (name: string, tree: Tree): readonly Tree[] | null => {
@@ -60,11 +51,15 @@ const expandScalarShorthand = (name: string, tree: Tree): readonly Tree[] | null
 
 const KEYS_WITH_UNITS = ['min', 'max', 'bound'];
 
-/** Converts a metric's thresholds with a unit, such as `500ms`, to numbers in the unit of its query. */
-const convertMetricNumbers = (item: Tree): Tree =>
-  item.kind === 'map'
-    ? { ...item, entries: item.entries.map((entry) => ({ ...entry, value: convertMetricNumber(entry, item) })) }
-    : item;
+/** Converts the thresholds with a unit in `metrics`, such as `500ms`, to numbers in the unit of their query. */
+export const convertMetricNumbers = (tree: Tree): Tree => {
+  if (tree.kind !== 'list') return tree;
+  const convertMetric = (item: Tree): Tree =>
+    item.kind === 'map'
+      ? { ...item, entries: item.entries.map((entry) => ({ ...entry, value: convertMetricNumber(entry, item) })) }
+      : item;
+  return { ...tree, items: tree.items.map(convertMetric) };
+};
 
 /** The config file's JSON schema takes an SLO as a number of 1 or more, such as 99.9, which is a percentage. */
 const coerceSloToPercentage = (tree: Tree): Tree => {

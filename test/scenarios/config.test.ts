@@ -1,5 +1,7 @@
 // Runs the table in config/, whose mistakes are rejected before the cluster is read. These tests have no cluster.
+
 import { expect, test } from 'vitest';
+import { MAX_CONFIG_FILE_KIB } from '../../src/config/text/limits.ts';
 import { type ReleaseRun, runActionWithoutCluster } from '../acceptance/harness/shop.ts';
 import { loadConfigTable, type ScenarioStep } from './load.ts';
 import { expectScenarioOutput, runScenarioStep } from './step.ts';
@@ -30,4 +32,13 @@ test('the error messages of all rows match the golden file', async () => {
   }
 
   await expect(lines.join('')).toMatchFileSnapshot('config/messages.golden.txt');
+});
+
+test('rejects a config file that is too large, and names the limit', async () => {
+  const files = { '.github/canary.yml': `# ${'x'.repeat(MAX_CONFIG_FILE_KIB * 1024)}` };
+  const { result } = await runConfigRow({ ...(ROWS[0] ?? expect.fail('The table is empty')), with: {}, files });
+
+  expect(result.findings.filter(({ severity }) => severity === 'error')).toMatchObject([
+    { rule: 'invalid-config-file', message: expect.stringContaining(`${MAX_CONFIG_FILE_KIB} KiB, the limit`) },
+  ]);
 });

@@ -16,7 +16,7 @@ import { findClosestName, quoteUserValue } from '../text/words.ts';
 const STRING_OR_COMMENT = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/gs;
 
 /** Blanks out the contents of strings and comments in a query, and keeps its length so that offsets stay valid. */
-const blankOutStringsAndComments = (query: string): string =>
+export const blankOutStringsAndComments = (query: string): string =>
   query.replace(STRING_OR_COMMENT, (text) =>
     text.startsWith('#') ? ' '.repeat(text.length) : `"${'_'.repeat(text.length - 2)}"`,
   );
@@ -42,7 +42,6 @@ export interface PromqlProblem {
 }
 
 const VALID_PLACEHOLDERS_TEXT = PLACEHOLDERS.map((name) => `\`{{${name}}}\``).join(' ');
-export const MAX_QUERY_LENGTH = 10_000;
 /** A selector longer than this is not quoted in an error message. */
 const MAX_SHOWN_SELECTOR_LENGTH = 200;
 
@@ -55,8 +54,7 @@ export type PromqlUse = 'counter' | 'histogram' | 'expression';
 /** Checks a query's placeholders, syntax and result type, none of which needs a metrics provider. */
 export const findPromqlProblems = (query: string, use: PromqlUse): readonly PromqlProblem[] => {
   if (query.trim() === '') return [{ offset: 0, message: 'The query is empty' }];
-  if (query.length > MAX_QUERY_LENGTH)
-    return [{ offset: 0, message: `The query is longer than ${MAX_QUERY_LENGTH} characters` }];
+
   const { top, text: sampleQuery } = parseTreeWithPlaceholders(query);
   const isInQuery = ({ offset }: PromqlProblem): boolean => !isInComment(top, offset);
   const placeholderErrors = findPlaceholderProblems(query).filter(isInQuery);

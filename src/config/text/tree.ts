@@ -4,10 +4,13 @@ import {
   isMap,
   isScalar,
   isSeq,
+  Lexer,
   LineCounter,
   type Node,
+  Parser,
   parseDocument,
   Scalar,
+  visit,
   type YAMLError,
 } from 'yaml';
 import type { Position } from '../../base/findings/finding.ts';
@@ -18,6 +21,7 @@ import {
   NO_BREAK_SPACE,
   type PasteMistake,
 } from '../../base/kube/manifests/syntax-errors.ts';
+import { MAX_YAML_DEPTH, MAX_YAML_KIB, MAX_YAML_NODES } from './limits.ts';
 import { appendKeyPath, quoteUserValue } from './words.ts';
 
 /** The position of a value in the inputs or the config file. Lines and columns start at 1. */
@@ -167,9 +171,23 @@ export const splitOnCommasAndLines = (tree: Tree): readonly TextPart[] => {
   });
 };
 
-/** The number of nodes is limited because YAML aliases can expand a small text into a huge document. */
-const MAX_YAML_NODES = 20_000;
-const MAX_YAML_DEPTH = 30;
+const TOO_DEEP_MESSAGE = `The YAML is nested deeper than the limit of ${MAX_YAML_DEPTH} levels. Check its brackets and indentation, and that no alias refers to its own parent`;
+
+const TOO_MANY_NODES_MESSAGE = `The YAML has more than the limit of ${MAX_YAML_NODES.toLocaleString('en-US')} values, with its aliases expanded. Remove entries, or use fewer aliases`;
+
+/**
+ * Returns the offset at which the text is certainly too deep, or null. The library builds a document recursively and
+ * would overflow the stack, but its tokeniser can be stopped in time.
+ */
+const findTooDeepOffset = (text: string): number | null => {
+  const parser = new Parser();
+  for (const lexeme of new Lexer().lex(text)) {
+    Array.from(parser.next(lexeme));
+    // Besides the open lists and maps, the stack holds the document and the current scalar.
+    if (parser.stack.length > MAX_YAML_DEPTH + 2) return parser.offset - lexeme.length;
+  }
+  return null;
+};
 /** Matches a YAML list that was folded onto a single line, such as `- a: 1 - b: 2`. */
 const FOLDED_LIST = /^\s*- [\w-]+: .* - [\w-]+: [^\n]*\s*$/;
 /** Matches a quoted YAML value that contains the same kind of quotes, such as `query: "up{job="web"}"`. */
@@ -179,7 +197,6 @@ const NESTED_QUOTES = /^[\s-]*\w+: +(?:"[^"]*[=~] ?"|'[^']*[=~] ?')\S/;
  * map.
  */
 const QUERY_AS_YAML = /(?:^[\s-]*|[{,]\s*)(query|requests|failures|histogram): +(?:[{[`]|(?<=[{,]\s*\w+: +)\w[^{]*\{)/;
-const MAX_YAML_LENGTH = 512 * 1024;
 
 export interface ParsedYaml {
   /** Null if the text is empty or is not valid YAML. */
@@ -191,25 +208,49 @@ interface YamlParseContext {
   readonly file: string;
   readonly text: string;
   readonly lineCounter: LineCounter;
-  readonly document: Document;
+  readonly aliasTargets: ReadonlyMap<Node, Node | undefined>;
   readonly issues: ConfigFinding[];
   readonly nodeCounter: { nodes: number };
 }
+
+/** Resolves all aliases in one pass, because the library searches the whole document for each one. */
+const resolveAliases = (document: Document): YamlParseContext['aliasTargets'] => {
+  const nodesByAnchor = new Map<string, Node>();
+  const targets = new Map<Node, Node | undefined>();
+  visit(document, {
+    Node: (_, node) => {
+      if (isAlias(node)) targets.set(node, nodesByAnchor.get(node.source));
+      else if (node.anchor !== undefined) nodesByAnchor.set(node.anchor, node);
+    },
+  });
+  return targets;
+};
 
 /**
  * Parses YAML into a tree with source positions. `file` is the config file's path or the input's name. `root` is the
  * key path of the whole text, such as `metrics` for that input, and is empty for the config file.
  */
 export const parseYaml = (file: string, text: string, root: string): ParsedYaml => {
-  const start: SourcePosition = { file, line: 1, column: 1, path: root };
-  const rejectYaml = (message: string): ParsedYaml => ({
-    tree: null,
-    issues: [createConfigFinding('invalid-yaml', start, message)],
-  });
-  if (text.length > MAX_YAML_LENGTH) return rejectYaml('The YAML is larger than 512 KiB');
+  const rejectYaml = (message: string, offset = 0): ParsedYaml => {
+    const linesBefore = text.slice(0, offset).split('\n');
+    const place = { file, line: linesBefore.length, column: (linesBefore.at(-1)?.length ?? 0) + 1, path: root };
+    return { tree: null, issues: [createConfigFinding('invalid-yaml', place, message)] };
+  };
+  if (text.length > MAX_YAML_KIB * 1024)
+    return rejectYaml(`The YAML is larger than the limit of ${MAX_YAML_KIB} KiB. Remove entries or comments`);
+  const tooDeepOffset = findTooDeepOffset(text);
+  if (tooDeepOffset !== null) return rejectYaml(TOO_DEEP_MESSAGE, tooDeepOffset);
+
   const lineCounter = new LineCounter();
   const document = parseDocument(text, { lineCounter: lineCounter, prettyErrors: false, uniqueKeys: false });
-  const context: YamlParseContext = { file, text, lineCounter, document, issues: [], nodeCounter: { nodes: 0 } };
+  const context: YamlParseContext = {
+    file,
+    text,
+    lineCounter,
+    aliasTargets: resolveAliases(document),
+    issues: [],
+    nodeCounter: { nodes: 0 },
+  };
   // One typo causes parser errors in all the YAML after it, so only the first error is reported.
   const [firstError] = document.errors;
   if (firstError !== undefined) {
@@ -223,6 +264,8 @@ export const parseYaml = (file: string, text: string, root: string): ParsedYaml 
     };
   }
   const tree = document.contents === null ? null : buildYamlTreeWithPositions(context, document.contents, root, 0);
+  // A tree that was cut off at a limit would cause further errors, about values that the user did write.
+  if (context.nodeCounter.nodes > MAX_YAML_NODES) return { tree: null, issues: context.issues };
   // The key above a no-break space looks empty, and the advice for that would be wrong.
   const isMisindented = context.issues.length > 0 && /^[ -]*\u00a0/m.test(text);
   return { tree: isMisindented ? null : tree, issues: context.issues };
@@ -251,19 +294,21 @@ const describeYamlTypo = (text: string, error: YAMLError, line: number): string 
 const LIST_OR_MAP = /^\s*(?:- |\[|\{|[\w-]+:\s)/;
 
 /**
- * Parses YAML that is nested in a block scalar such as `metrics: |`. Users often keep the `|` when they move an input
- * from the workflow to the config file. Source positions refer to that file. Returns null if the block is not a valid
- * YAML list or map.
+ * Parses YAML that is nested in a block scalar, because an input such as `metrics: |` keeps its `|` in the config file.
+ * Source positions refer to that file. Any other node is returned unchanged.
  */
-export const parseEmbeddedYaml = (scalar: ScalarTree): Tree | null => {
-  if (!LIST_OR_MAP.test(scalar.text)) return null;
-  const { tree, issues } = parseYaml(scalar.place.file, scalar.text, scalar.place.path);
-  if (tree === null || tree.kind === 'scalar' || issues.length > 0) return null;
-  const lines = scalar.text.split('\n');
-  return mapTreePositions(tree, ({ line, column, path }) => {
+export const parseEmbeddedYaml = (node: Tree): ParsedYaml => {
+  if (node.kind !== 'scalar' || !LIST_OR_MAP.test(node.text)) return { tree: node, issues: [] };
+  const { tree, issues } = parseYaml(node.place.file, node.text, node.place.path);
+  const lines = node.text.split('\n');
+  const locateInFile = ({ line, column, path }: SourcePosition): SourcePosition => {
     const before = lines.slice(0, (line ?? 1) - 1).reduce((sum, lineText) => sum + lineText.length + 1, 0);
-    return { ...scalar.locateOffset(before + (column ?? 1) - 1), path };
-  });
+    return { ...node.locateOffset(before + (column ?? 1) - 1), path };
+  };
+  return {
+    tree: tree && mapTreePositions(tree, locateInFile),
+    issues: issues.map(({ rule, position, message }) => createConfigFinding(rule, locateInFile(position), message)),
+  };
 };
 
 /** Detects HTML, which users get when they download a file's GitHub page instead of the raw file. */
@@ -293,12 +338,14 @@ const buildYamlTreeWithPositions = (context: YamlParseContext, node: Node, path:
   context.nodeCounter.nodes += 1;
   if (depth > MAX_YAML_DEPTH || context.nodeCounter.nodes > MAX_YAML_NODES) {
     if (context.nodeCounter.nodes <= MAX_YAML_NODES + 1)
-      context.issues.push(createConfigFinding('invalid-yaml', place, 'The YAML is too large or nested too deeply'));
+      context.issues.push(
+        createConfigFinding('invalid-yaml', place, depth > MAX_YAML_DEPTH ? TOO_DEEP_MESSAGE : TOO_MANY_NODES_MESSAGE),
+      );
     context.nodeCounter.nodes = MAX_YAML_NODES + 1;
     return createNullNode(place);
   }
   if (isAlias(node)) {
-    const target = node.resolve(context.document);
+    const target = context.aliasTargets.get(node);
     if (target !== undefined) return buildYamlTreeWithPositions(context, target, path, depth + 1);
     context.issues.push(
       createConfigFinding('invalid-yaml', place, `Unknown YAML alias ${quoteUserValue(`*${node.source}`)}`),

@@ -18,8 +18,6 @@ import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import type { ParsedVendorConfig } from './vendor.ts';
 
-const MAX_QUERY_LENGTH = 10_000;
-
 /** Returns true if a metric is written in the query language of the `store` provider. */
 export const usesVendorQueryLanguage = (tree: MapTree): boolean => {
   const hasKey = (key: string): boolean => findMapEntry(tree, key) !== null;
@@ -37,7 +35,7 @@ const USE_PROMQL_HINT = 'To use `prometheus` or `scrape`, add `language: promql`
 const findVendorQueryProblems = (kind: ProviderKind, query: ProviderQuery): readonly QueryProblem[] => {
   const { text, use } = query;
   if (text.trim() === '') return [[0, 'The query is empty']];
-  if (text.length > MAX_QUERY_LENGTH) return [[0, `The query is longer than ${MAX_QUERY_LENGTH} characters`]];
+
   const validPlaceholders: string[] = [...PLACEHOLDERS];
   if (kind.language.hasTargetGroups) validPlaceholders.push(TARGET_GROUP_PLACEHOLDER);
   const placeholders = findQueryPlaceholders(kind.language, text);

@@ -12,6 +12,7 @@ import { deferControllerDependentErrors, parseConfigToSpec } from '../../config/
 import type { AdapterCatalog } from '../../config/release/routes.ts';
 import type { ConfigResult } from '../../config/result.ts';
 import { findCredentialsInText } from '../../config/text/credentials.ts';
+import { MAX_CONFIG_FILE_KIB } from '../../config/text/limits.ts';
 import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../../config/text/path.ts';
 import { readWorkspaceFile } from './files/workspace-file.ts';
 import type { Invocation } from './invocation.ts';
@@ -47,7 +48,11 @@ const loadConfigFile = ({
   if (pathError !== null) return reject(pathError);
 
   const [root, pathInRoot] = isUserNamedPath ? [dirname(path), basename(path)] : [workspace, path];
-  const result = readWorkspaceFile(root, pathInRoot);
+  const result = readWorkspaceFile(root, pathInRoot, MAX_CONFIG_FILE_KIB);
+  if (result.kind === 'refused' && result.isTooLarge)
+    return reject(
+      `${result.why}, the limit for a config file. Give some services or environments a file of their own, and select it with \`config\``,
+    );
   if (result.kind === 'refused') return reject(result.why);
   if (result.kind === 'missing') {
     const advice = 'Check the path, and that the repository is checked out';

@@ -8,7 +8,7 @@ const DEFAULT_MAX_FILE_KIB = 256;
 export type WorkspaceFile =
   | { readonly kind: 'read'; readonly text: string }
   | { readonly kind: 'missing' }
-  | { readonly kind: 'refused'; readonly why: string };
+  | { readonly kind: 'refused'; readonly why: string; readonly isTooLarge?: true };
 
 /** Returns true if an existing path is the workspace or is inside it, after symlinks are resolved. */
 export const isInsideWorkspace = (workspace: string, fullPath: string): boolean => {
@@ -31,7 +31,8 @@ export const readWorkspaceFile = (workspace: string, path: string, limitKib = DE
       why: `\`${path}\` is a directory. Specify one file in it, or a file with the output of \`kustomize build\``,
     };
   if (!stat.isFile()) return { kind: 'refused', why: `\`${path}\` is not a file` };
-  if (stat.size > limitKib * 1024) return { kind: 'refused', why: `\`${path}\` is larger than ${limitKib} KiB` };
+  if (stat.size > limitKib * 1024)
+    return { kind: 'refused', why: `\`${path}\` is larger than ${limitKib} KiB`, isTooLarge: true };
   const text = decodeUserFile(readFileSync(fullPath));
   return text.ok ? { kind: 'read', text: text.value } : { kind: 'refused', why: `\`${path}\` ${text.problem}` };
 };
