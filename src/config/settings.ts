@@ -10,7 +10,7 @@ import { quoteUserValue } from './text/words.ts';
 /** The inputs for cluster access, reporting and notifications. They do not affect how the rollout itself runs. */
 export interface Settings extends FleetSettings {
   /**
-   * The kubeconfig's path or content, in whatever form it was pasted. If it is null, the kubeconfig is located in the
+   * The kubeconfig's path, or its content as text or in base64. If it is null, the kubeconfig is located in the
    * same way as by kubectl.
    */
   readonly kubeconfig: string | null;

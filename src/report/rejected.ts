@@ -44,14 +44,7 @@ const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (st
   });
   const overflowNote =
     issues.length > MAX_CONFIG_ERRORS_SHOWN ? `and ${issues.length - MAX_CONFIG_ERRORS_SHOWN} more` : null;
-  const snippets = issues
-    .slice(0, MAX_CONFIG_ERRORS_SHOWN)
-    .map(({ snippet }) => (snippet ? renderSnippet(snippet.text, snippet.language) : null));
-  return [
-    markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }),
-    overflowNote,
-    ...snippets,
-  ];
+  return [markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), overflowNote];
 };
 
 /** Merges findings that differ only in their location, such as the same warning for each metric of a preset. */

@@ -49,7 +49,7 @@ export interface ScalarTree {
   readonly locateOffset: (offset: number) => SourcePosition;
 }
 
-export interface ListTree {
+interface ListTree {
   readonly kind: 'list';
   readonly items: readonly Tree[];
   readonly place: SourcePosition;

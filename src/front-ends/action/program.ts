@@ -82,13 +82,7 @@ const reportOutcome = async (
 
 /** Prints the full report for plans and rejections, which have no progress log. */
 const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { clusterLabel }: ReportingContext): void => {
-  if (outcome.kind !== 'planned' && outcome.kind !== 'rejected') return;
-  if (outcome.kind === 'rejected' && outcome.findings.every(hasConfigPosition)) {
-    // The annotations show configuration errors, but not the YAML to paste.
-    for (const { where, snippet } of outcome.findings)
-      if (snippet !== undefined) log.block(`Corrected YAML for ${where}`, snippet.text);
-    return;
-  }
+  if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasConfigPosition))) return;
   log.block(
     outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
     markdownToPlainText(

@@ -162,7 +162,7 @@ const selectsOnlyCanary = ({ label, operator, value }: SourceLabelMatcher, names
 };
 
 /** Puts a query on one line and removes its comments. String literals are unchanged. */
-export const compactQueryWhitespace = (query: string): string =>
+const compactQueryWhitespace = (query: string): string =>
   query
     .replace(
       /("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`)|(?:\s|#.*)+/g,
@@ -183,7 +183,7 @@ export interface VersionNeutralQuery {
 
 export const NO_VERSION_LABEL_REASON =
   'its query has no known label that distinguishes canary from stable, so it might measure both together';
-export const NO_VERSION_SELECTOR_PROBLEM = `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`;
+const NO_VERSION_SELECTOR_PROBLEM = `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`;
 
 export const READS_STABLE_REASON =
   'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';

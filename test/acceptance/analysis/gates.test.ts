@@ -164,7 +164,7 @@ describe('the plan', () => {
     '`plan` shows each query as it will be sent and each threshold as it will be applied',
     inShopWithTraffic(async (shop) => {
       const buildRateQuery = (extraMatchers: string): string =>
-        `sum(rate(http_requests_total{namespace="{{namespace}}", ${PODS_MATCHER}${extraMatchers}}[$__rate_interval]))`;
+        `sum(rate(http_requests_total{namespace="{{namespace}}", ${PODS_MATCHER}${extraMatchers}}[{{window}}]))`;
       const query = `100.0 * ${buildRateQuery(', code="200"')} / ${buildRateQuery('')}`;
 
       const { summary } = await shop.release({
@@ -172,7 +172,7 @@ describe('the plan', () => {
         metrics: toMetricsInput({ name: 'ok', query, min: '99.5%' }),
       });
 
-      expect(summary).toContain(query.replaceAll('{{namespace}}', 'shop').replaceAll('$__rate_interval', '{{window}}'));
+      expect(summary).toContain(query.replaceAll('{{namespace}}', 'shop'));
       expect(summary).toContain('`ok`: at least 99.5');
     }),
   );
