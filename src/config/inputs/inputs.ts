@@ -760,7 +760,8 @@ const INPUT_TABLE = [
         type: 'list',
         example: 'cart, checkout',
         description: 'Every Deployment that this commit releases, to report them in one comment.',
-        details: 'Write `NAMESPACE/NAME` if they are in different namespaces. Needs `cluster-name` and `namespace`.',
+        details:
+          'Write `NAMESPACE/NAME` if they are in different namespaces. The JSON list of a job matrix works too. Needs `cluster-name` and `namespace`.',
         inConfigFile: false,
       }),
       defineInput({

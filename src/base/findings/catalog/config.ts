@@ -26,7 +26,7 @@ export const CONFIG_CATALOG = {
   'invalid-name': defineConfigError('A name is not valid for its Kubernetes kind. Give the name of one object.'),
   'conflicting-inputs': defineConfigError('Two inputs conflict. Change or remove the one that the message names.'),
   'invalid-yaml': defineConfigError(
-    'The config file, a manifest or an input is not valid YAML. Fix it at the reported position.',
+    'The config file, a manifest or an input is not valid YAML, or exceeds a limit. Fix it at the reported position.',
   ),
   'invalid-config-file': defineConfigError(
     'The config file cannot be read, or is not a map of inputs. Check `config` and the checkout step.',
