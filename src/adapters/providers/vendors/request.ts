@@ -144,23 +144,13 @@ const classifyHttpError = (
   return createProviderProblem('metrics-unreachable', `${vendor.title} returned ${outcome}${detail}`, retryAfterMs);
 };
 
-/**
- * Joins a base URL's path and an API path. If the base already ends with the start of the API path, that part is not
- * repeated.
- */
-const joinBaseAndApiPath = (base: string, path: string): string => {
-  const parts = path.split('/');
-  const prefixes = parts.map((_, index) => parts.slice(0, parts.length - index).join('/'));
-  return base + path.slice(prefixes.find((prefix) => base.endsWith(prefix))?.length ?? 0);
-};
-
 const sendVendorHttpRequest = async (
   { spec: { address, headers: userHeaders, ca }, http, cluster }: VendorRequestOptions,
   { path, parameters = [], headers: vendorHeaders = [], body }: ProviderRequest,
   signal: AbortSignal,
 ): Promise<HttpResult> => {
   const url = getProviderBaseUrl(address);
-  url.pathname = joinBaseAndApiPath(url.pathname.replace(/\/+$/, ''), path);
+  url.pathname = url.pathname.replace(/\/+$/, '') + path;
   for (const [name, value] of parameters) url.searchParams.append(name, String(value));
   const headers = [...userHeaders.filter(([name]) => name.toLowerCase() !== 'content-type'), ...vendorHeaders];
   if (address.kind === 'service') {

@@ -59,16 +59,15 @@ describe('a vendor that counts in time buckets', () => {
     expect((await vendor.counts(1)).map(({ kind }) => kind)).toEqual(['error', 'error']);
   });
 
-  test.each([
-    ['newrelic', '/graphql'],
-    ['loki', '/loki/api/v1'],
-    ['dynatrace', '/api/v2/'],
-  ])('reaches %s even if its URL was pasted with the API path %s', async (name, path) => {
-    const [stable] = await createVendorUnderTest({
-      ...createMockVendorBackend(name),
-      url: `http://127.0.0.1:9${path}`,
-    }).counts(1);
+  test('keeps a path prefix that equals the start of the API path', async () => {
+    const backend = createMockVendorBackend('loki');
+    const paths: string[] = [];
+    const answer: VendorBackend['answer'] = (call) => {
+      paths.push(call.url.pathname);
+      return backend.answer(call);
+    };
+    await createVendorUnderTest({ ...backend, answer, url: 'http://127.0.0.1:9/loki' }).counts(1);
 
-    expect(stable?.kind).toBe('no-data');
+    expect(new Set(paths)).toEqual(new Set(['/loki/loki/api/v1/query_range']));
   });
 });
