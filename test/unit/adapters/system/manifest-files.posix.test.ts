@@ -73,3 +73,9 @@ test('rejects a manifest in Latin-1 instead of changing its value, and names the
 
   expect(find('k8s')).toEqual({ kind: 'refused', why: expect.stringMatching(/k8s\/a\.yaml .*line 2/) });
 });
+
+test('reads a manifest that has Latin-1 only in its comments', () => {
+  const { find } = createWorkspace({ 'a.yaml': Buffer.from('# Größe\na: 1 # Café\n', 'latin1') });
+
+  expect(find('k8s').kind).toBe('files');
+});

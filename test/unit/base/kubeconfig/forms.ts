@@ -76,7 +76,7 @@ export const REJECTED_FORMS: readonly (readonly [name: string, input: string, ca
   ['in base64 with `\\n` for each line break', wrapLines(BASE64, '\\n'), 'base64'],
   ['in base64url', Buffer.from(`${KUBECONFIG_YAML}\n# ???>>>`).toString('base64url'), 'base64'],
   ['in base64 of UTF-16 without a byte-order mark', toBase64(toUtf16(KUBECONFIG_YAML)), 'UTF-8'],
-  ['in base64 of Latin-1', toBase64(Buffer.from(`${KUBECONFIG_YAML}\n# für`, 'latin1')), 'UTF-8'],
+  ['in base64 of Latin-1', toBase64(Buffer.from(`${KUBECONFIG_YAML}\nuser: für`, 'latin1')), 'UTF-8'],
   ['with lists nested 100,000 deep', `${KUBECONFIG_YAML}\nx: ${'['.repeat(1e5)}${']'.repeat(1e5)}`, 'nested'],
   ['with blocks nested 20,000 deep', `${KUBECONFIG_YAML}\nx:\n${'- '.repeat(2e4)}a\ny: 1`, 'nested'],
   [
