@@ -12,6 +12,7 @@ import { renderDataPlaneTable } from './data-plane-table.ts';
 import { findVendorDocs } from './doc-sections.ts';
 import { renderImportGraph } from './import-graph.ts';
 import { renderInputSections } from './inputs.ts';
+import { renderLimitsTable } from './limits.ts';
 import {
   ROUTER_TABLES,
   renderAllRoutersTable,
@@ -31,6 +32,7 @@ export const FILES_WITH_GENERATED_TABLES: readonly string[] = [
   'docs/metrics/README.md',
   'docs/metrics/vendors.md',
   'docs/concepts/router-blind-spots.md',
+  'docs/reference/limits.md',
   'docs/reference/outputs.md',
   'docs/reference/rbac.md',
   'docs/reference/rules.md',
@@ -74,6 +76,7 @@ const renderVerdictsTable = (): string =>
 
 const TABLE_RENDERERS: Readonly<Record<string, () => string>> = {
   inputs: renderInputSections,
+  limits: renderLimitsTable,
   outputs: renderOutputsTable,
   reasons: renderReasonCodesTable,
   role: renderMinimalRole,

@@ -327,7 +327,7 @@ const writeLockTokenToStateConfigMap = async (
 const formatKibibytes = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
 
 /** A new rollout must leave room for its polls, steps and evidence. */
-const MAX_INITIAL_STATE_BYTES = MAX_STATE_BYTES - 96 * 1024;
+export const MAX_INITIAL_STATE_BYTES = MAX_STATE_BYTES - 96 * 1024;
 
 const findInitialSizeProblem: StateStore['findSizeProblem'] = (rollout, holder) => {
   const size = Buffer.byteLength(serialiseState(rollout, holder));

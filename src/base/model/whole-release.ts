@@ -45,6 +45,8 @@ export interface WholeReleaseSpec {
 }
 
 export const MAX_OBJECT_CHANGES = 2_000;
+/** The most hooks and migrations of one release, and the most ConfigMaps and Secrets that its canaries get copies of. */
+export const MAX_MIGRATIONS_OR_COPIES = 200;
 /** The most Deployments that one step releases. Their rollouts must fit in one ConfigMap. */
 export const MAX_GROUP_SIZE = 30;
 
@@ -176,8 +178,8 @@ export const wholeReleaseSchema = z.object({
   /**
    * The ConfigMaps and Secrets that are copied for the canary's pods. Without `helm`, migration Jobs read copies too.
    */
-  configCopies: z.array(configCopySchema).max(200),
-  migrations: z.array(migrationSchema).max(200),
+  configCopies: z.array(configCopySchema).max(MAX_MIGRATIONS_OR_COPIES),
+  migrations: z.array(migrationSchema).max(MAX_MIGRATIONS_OR_COPIES),
   /** The ConfigMaps and Secrets that `prune` leaves until the next release, because a rollback needs them. */
   keptConfig: z.array(configCopySchema.omit({ copy: true })).exactOptional(),
   /**
@@ -362,7 +364,7 @@ export const releaseRecordSchema = z.object({
     .object({ records: z.array(rollbackRecordRefSchema), revision: countSchema.exactOptional() })
     .exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_OBJECT_CHANGES),
-  migrations: z.array(textSchema).max(200),
+  migrations: z.array(textSchema).max(MAX_MIGRATIONS_OR_COPIES),
   /**
    * True once all changes are applied, the changed workloads are ready and the post-upgrade migrations have finished.
    */

@@ -10,7 +10,7 @@ import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { findMetricUrlProblem } from './web.ts';
 
-const MAX_FIELD_LENGTH = 2_000;
+export const MAX_FIELD_LENGTH = 2_000;
 const VERSION_PLACEHOLDERS = ['deployment', 'service', 'arm', 'pods'];
 const NAME_PLACEHOLDERS = ['namespace', 'deployment', 'service', 'route', 'arm'];
 const SAMPLE_PLACEHOLDER_VALUES = Object.fromEntries(PLACEHOLDERS.map((name) => [name, 'a']));

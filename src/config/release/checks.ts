@@ -67,7 +67,7 @@ const readWorkflowFileName = (text: string, place: SourcePosition, { report }: C
 
 const DEFAULT_HTTP_TIMEOUT_MS: Ms = 5 * MS_PER_SECOND;
 const MAX_HTTP_TIMEOUT_MS: Ms = 30 * MS_PER_SECOND;
-const MAX_CHECKS = 20;
+export const MAX_CHECKS = 20;
 const MAX_BODY_LENGTH = 500;
 
 const CHECK_KINDS = ['path', 'workflow', 'job'] as const;

@@ -17,7 +17,7 @@ import { explainHtmlPage, type SourcePosition, toPasteFinding } from '../text/tr
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 
 /** The size limit for a manifest file. Even the `kustomize build` output of a large application is far smaller. */
-const MAX_TEXT_BYTES = 1024 * 1024;
+export const MAX_TEXT_BYTES = 1024 * 1024;
 /**
  * The size limit for `manifest` after its YAML aliases are expanded. The limit is lower than for the `apply` input,
  * because the manifest's Deployment is saved with the rollout state.

@@ -22,7 +22,7 @@ import { findWeightOrderProblem, formatWeightInput, parseWeightInput, readWeight
 
 const SHORT_INTERVAL_MS = 10 * MS_PER_SECOND;
 /** No real rollout needs this many steps, so a longer list is treated as a mistake. */
-const MAX_STEPS = 100;
+export const MAX_STEPS = 100;
 
 type SplitBy = 'router' | 'replicas' | 'selector';
 

@@ -27,7 +27,7 @@ import type { Invocation } from './invocation.ts';
 
 const CLUSTER_SOURCE = 'cluster';
 /** The size limit for a file to migrate allows for the `helm template` output of a whole platform. */
-const MAX_SOURCE_FILE_KIB = 16_384;
+export const MAX_SOURCE_FILE_KIB = 16_384;
 
 const buildSourceNotFoundFinding = (message: string): ConfigFinding =>
   createConfigFinding('migrate-source-not-found', buildWholeInputPosition('from'), message);

@@ -17,7 +17,7 @@ export const MAX_MANIFEST_BYTES = MAX_MANIFEST_MIB * 1024 * 1024;
  * The most bytes that YAML aliases may add to a document in `readSingleManifestDocument`. It equals the size of the
  * largest request that the API server accepts.
  */
-const MAX_ALIAS_BYTES_PER_DOCUMENT = 3 * 1024 * 1024;
+export const MAX_ALIAS_BYTES_PER_DOCUMENT = 3 * 1024 * 1024;
 
 /** A position in the file. Lines and columns start at 1. */
 export interface Location {

@@ -8,7 +8,12 @@ import { toRefKey } from '../../../base/kube/identity.ts';
 import type { ResourceKind } from '../../../base/kube/refs.ts';
 import { isRollingWorkloadKind, listWorkloadImages } from '../../../base/kube/workloads.ts';
 import { endsAtVerdict } from '../../../base/model/until-verdict.ts';
-import { MAX_OBJECT_CHANGES, type ObjectChange, type PlannedWholeRelease } from '../../../base/model/whole-release.ts';
+import {
+  MAX_MIGRATIONS_OR_COPIES,
+  MAX_OBJECT_CHANGES,
+  type ObjectChange,
+  type PlannedWholeRelease,
+} from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { KUBECTL_APPLY_MANAGER, listApplyManagers } from '../objects/managed-fields.ts';
 import { isFirstReleaseDue, listRollbackRecordNames, readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
@@ -237,7 +242,10 @@ export const planMultiObjectRelease = async (
   if (!comparison.ok) return comparison;
   const planned = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds, report);
   const { via, changes, migrations, configCopies } = planned.plan;
-  if (changes.length > MAX_OBJECT_CHANGES || Math.max(migrations.length, configCopies.length) > 200) {
+  if (
+    changes.length > MAX_OBJECT_CHANGES ||
+    Math.max(migrations.length, configCopies.length) > MAX_MIGRATIONS_OR_COPIES
+  ) {
     const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
     const advice = 'Release a part of it separately';
     return problem([createFinding('application-too-large', { where: via, message, advice })]);

@@ -29,7 +29,7 @@ import { buildCanaryPodLabels, buildCanarySelector, toLabelSelectorJson } from '
 import { buildCanaryDestinationRuleSpec } from './destination-rules.ts';
 import { buildCanaryPeerNetworkPolicySpec, buildCanaryPolicySpec } from './network-policies.ts';
 
-const MAX_COPIES = 50;
+export const MAX_COPIES = 50;
 export const MAX_COPY_NAME_LENGTH = 253;
 
 type CopyTarget = UnroutedTarget;
