@@ -1,1 +1,1 @@
-"use strict";const e=require("./index.js"),t=require("./record.js");var n=/* @__PURE__ */ e.F({readReleaseRecord:()=>t.c});Object.defineProperty(exports,"t",{enumerable:!0,get:function(){return n}});
+"use strict";const e=require("./index.js"),t=require("./record.js");var n=/* @__PURE__ */ e.N({readReleaseRecord:()=>t.c});Object.defineProperty(exports,"t",{enumerable:!0,get:function(){return n}});

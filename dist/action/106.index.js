@@ -1,8 +1,8 @@
-export const id = 318;
-export const ids = [318];
+export const id = 106;
+export const ids = [106];
 export const modules = {
 
-/***/ 94318:
+/***/ 98106:
 /***/ ((__unused_webpack___webpack_module__, __webpack_exports__, __webpack_require__) => {
 
 // ESM COMPAT FLAG
@@ -524,8 +524,8 @@ var routers = __webpack_require__(38948);
 var position = __webpack_require__(36897);
 // EXTERNAL MODULE: ./lib/base/model/rejection.js
 var rejection = __webpack_require__(40696);
-// EXTERNAL MODULE: ./lib/config/read.js + 52 modules
-var config_read = __webpack_require__(55924);
+// EXTERNAL MODULE: ./lib/config/read.js + 53 modules
+var config_read = __webpack_require__(50458);
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/base/kube/refs.js
@@ -718,12 +718,282 @@ const convertSkipTls = (field) => {
     return [Row.manual(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
 };
 
-// EXTERNAL MODULE: ./lib/config/conversion/query-shape.js
-var query_shape = __webpack_require__(38143);
-// EXTERNAL MODULE: ./lib/config/conversion/version-selectors.js
-var version_selectors = __webpack_require__(66412);
 // EXTERNAL MODULE: ./lib/base/promql/recognise.js
 var recognise = __webpack_require__(7980);
+// EXTERNAL MODULE: ./lib/base/promql/tree.js + 4 modules
+var tree = __webpack_require__(44472);
+// EXTERNAL MODULE: ./lib/config/metrics/syntax.js
+var syntax = __webpack_require__(24673);
+;// CONCATENATED MODULE: ./lib/migrate/metrics/version-selectors.js
+
+
+
+/** These placeholders stand for the pod template hashes, which Argo Rollouts only knows during a rollout. */
+const CANARY_HASH_PLACEHOLDER = 'HASH_OF_CANARY';
+const STABLE_HASH_PLACEHOLDER = 'HASH_OF_STABLE';
+const getSyntaxNodeText = (node, query) => query.slice(node?.from ?? 0, node?.to ?? 0);
+const listLabelMatcherNodes = (node) => (0,tree/* listSyntaxNodes */.hF)(node).filter(({ name }) => name === 'UnquotedLabelMatcher');
+const parseLabelMatcherNode = (node, query) => {
+    const literal = getSyntaxNodeText(node.getChild('StringLiteral'), query);
+    const operator = getSyntaxNodeText(node.getChild('MatchOp'), query);
+    return {
+        label: getSyntaxNodeText(node.firstChild, query),
+        operator,
+        value: literal.slice(1, -1),
+        quoteCharacter: literal.charAt(0),
+    };
+};
+const formatSourceLabelMatcher = ({ label, operator, value, quoteCharacter }) => `${label}${operator}${quoteCharacter}${value}${quoteCharacter}`;
+const POD_LABEL_PATTERN = /(?:^|_)pod(?:_name)?$/;
+const WORKLOAD_LABEL_PATTERN = /(?:workload|deployment)(?:_name)?$/;
+const APP_LABEL_PATTERN = /^(?:(?:k8s_|destination_)?app|application|app_kubernetes_io_(?:name|instance)|job|rollout|destination_canonical_service)$/;
+const SERVICE_LABEL_PATTERN = /service|svc|backend|upstream|cluster_name|authority|^kubernetes_name$/;
+/** In the metrics of these proxies, the `pod` label identifies the proxy's pod instead of the app's. */
+const PROXY_METRIC_PATTERN = /^(?:nginx_ingress|traefik|envoy|haproxy|kong|apisix|skipper|probe)_/;
+/**
+ * Matches the regex that queries put after a Deployment's name to select its pods, such as `-[0-9a-z]+(-[0-9a-z]+)`.
+ */
+const POD_SUFFIX_PATTERN = String.raw `-\[[^\]]+\]\+(?:\(-\[[^\]]+\]\+\)|-\[[^\]]+\]\+)`;
+/**
+ * Replaces a workload's or Service's name in a PromQL label value. Returns null if the name does not occur.
+ *
+ * The last whole-word occurrence is replaced, because a namespace of the same name may precede it. In a hostname the
+ * Service comes first, so the first occurrence is replaced there.
+ */
+const replaceNameInLabelValue = (value, name, replacement, suffix = '') => {
+    if (!/^[a-z0-9.-]+$/.test(name))
+        return null;
+    const matches = [
+        ...value.matchAll(new RegExp(`(?<![a-z0-9{])${name}${suffix}(?![a-z0-9}]|-(?!http|grpc)[a-z])`, 'g')),
+    ];
+    const match = value.startsWith(`${name}.`) ? matches[0] : matches.at(-1);
+    if (match === undefined)
+        return null;
+    return `${value.slice(0, match.index)}${replacement}${value.slice(match.index + match[0].length)}`;
+};
+/**
+ * True if a PromQL label value starts with the name. For the name `checkout`, `old-checkout` does not count, because it
+ * is a different workload. Only an anchor, a wildcard or the namespace that a proxy adds may precede the name.
+ */
+const labelValueStartsWithName = (value, name) => /^(?:\^|\.\*|\{\{namespace\}\}-)?@/.test(replaceNameInLabelValue(value, name, '@') ?? '');
+const buildPodLabelMatcher = (metric) => {
+    if (PROXY_METRIC_PATTERN.test(metric))
+        return null;
+    return metric.startsWith('istio_') ? 'destination_workload="{{deployment}}"' : 'pod=~"{{pods}}"';
+};
+/**
+ * True if a wildcard follows a placeholder in a label value, as in `{{service}}.*`. For stable, that becomes
+ * `checkout.*`, which also matches `checkout-canary`.
+ */
+const hasWildcardAfterPlaceholder = (value) => /\}\}-?\.[*+]/.test(value);
+const rewriteServiceMatcher = (matcher, metric, names) => {
+    const [value] = names.services
+        .filter((name) => PROXY_METRIC_PATTERN.test(metric) || labelValueStartsWithName(matcher.value, name))
+        .toSorted((a, b) => b.length - a.length)
+        .flatMap((name) => replaceNameInLabelValue(matcher.value, name, '{{service}}') ?? []);
+    // ingress-nginx counts the canary's requests under stable's Service, so a matcher on the Service's name cannot
+    // distinguish the two versions.
+    if (value === undefined || metric.startsWith('nginx_ingress'))
+        return null;
+    const isRouterLabel = PROXY_METRIC_PATTERN.test(metric) || /^(?:destination|dst|backend|authority)/.test(matcher.label);
+    if (names.sharesOneService || !isRouterLabel)
+        return buildPodLabelMatcher(metric);
+    if (!hasWildcardAfterPlaceholder(value))
+        return formatSourceLabelMatcher({ ...matcher, value });
+    const canaryExclusion = { ...matcher, operator: '!~', value: '.*{{service}}-canary.*' };
+    return `${formatSourceLabelMatcher({ ...matcher, value })}, ${formatSourceLabelMatcher(canaryExclusion)}`;
+};
+/**
+ * Rewrites a label matcher with placeholders, so that it works for either version. Returns null if the matcher does not
+ * select a version.
+ */
+const rewriteMatcher = (matcher, metric, names) => {
+    const { label, operator, value } = matcher;
+    if (operator.startsWith('!'))
+        return null;
+    const hasHash = value.includes(CANARY_HASH_PLACEHOLDER);
+    const namesWorkload = [names.deployment, ...names.services].includes(value.replace(/^(?:\^|\.\*)|(?:\$|-?\.[*+])$/g, ''));
+    if (POD_LABEL_PATTERN.test(label))
+        return hasHash || namesWorkload || labelValueStartsWithName(value, names.deployment)
+            ? `${label}=~"{{pods}}"`
+            : null;
+    if (hasHash || names.canaryOnlyLabels[label] === value)
+        return buildPodLabelMatcher(metric);
+    const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
+    if (podValue !== null)
+        return formatSourceLabelMatcher({ ...matcher, value: podValue });
+    if (WORKLOAD_LABEL_PATTERN.test(label))
+        return namesWorkload ? `${label}="{{deployment}}"` : null;
+    if (APP_LABEL_PATTERN.test(label))
+        return namesWorkload || names.appLabelValues.includes(value) ? buildPodLabelMatcher(metric) : null;
+    return SERVICE_LABEL_PATTERN.test(label) ? rewriteServiceMatcher(matcher, metric, names) : null;
+};
+/** True if the label matcher excluded stable's series when Flagger or Argo Rollouts ran the query. */
+const selectsOnlyCanary = ({ label, operator, value }, names) => {
+    if (operator.startsWith('!'))
+        return /primary|stable/.test(value);
+    if (value.includes(CANARY_HASH_PLACEHOLDER) || names.canaryOnlyLabels[label] === value)
+        return true;
+    if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null)
+        return true;
+    if (names.sharesLabelsWithStable === true || replaceNameInLabelValue(value, names.deployment, '') === null)
+        return false;
+    // Flagger calls stable `NAME-primary`, so a pod, workload or app label with the value `NAME` selects only the canary.
+    // A value that ends in a wildcard selects both versions. The Service called `NAME` does not belong to the canary.
+    const isExactWorkloadLabel = [POD_LABEL_PATTERN, WORKLOAD_LABEL_PATTERN, APP_LABEL_PATTERN].some((pattern) => pattern.test(label)) &&
+        !/\.[*+]\$?$/.test(value);
+    return isExactWorkloadLabel || replaceNameInLabelValue(value, names.deployment, '', POD_SUFFIX_PATTERN) !== null;
+};
+/** Puts a query on one line and removes its comments. String literals are unchanged. */
+const compactQueryWhitespace = (query) => query
+    .replace(/("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`)|(?:\s|#.*)+/g, (match, stringLiteral, index) => {
+    const isAtBracket = /[({]/.test(query.charAt(index - 1)) || /[)}]/.test(query.charAt(index + match.length));
+    return stringLiteral ?? (isAtBracket ? '' : ' ');
+})
+    .trim();
+const NO_VERSION_LABEL_REASON = 'its query has no known label that distinguishes canary from stable, so it might measure both together';
+const NO_VERSION_SELECTOR_PROBLEM = `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`;
+const READS_STABLE_REASON = 'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
+/**
+ * Detects a query that compares the canary with stable. Such a query cannot be rewritten with placeholders: both sides
+ * would select the same version, so the metric would never fail.
+ */
+const selectsStableSeries = (matchers, { deployment, services }) => {
+    const positiveMatchers = matchers.filter(({ operator }) => !operator.startsWith('!'));
+    const primaryNames = [deployment, ...services].map((name) => `${name}-primary`);
+    return positiveMatchers.some(({ label, value, replacement }) => primaryNames.some((primaryName) => value.includes(primaryName)) ||
+        (replacement !== null && positiveMatchers.some((other) => other.label === label && other.value !== value)));
+};
+/**
+ * Rewrites a Flagger or Argo Rollouts query so that it works for either version, by replacing the canary's names with
+ * placeholders.
+ */
+const rewriteQueryWithVersionPlaceholders = (sourceQuery, names) => {
+    const text = compactQueryWhitespace(sourceQuery);
+    const matchers = listLabelMatcherNodes((0,tree/* parseTreeWithPlaceholders */.CX)(text).top).map((node) => {
+        const matcher = parseLabelMatcherNode(node, text);
+        return {
+            ...matcher,
+            node,
+            replacement: rewriteMatcher(matcher, getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text), names),
+        };
+    });
+    if (text.includes(STABLE_HASH_PLACEHOLDER) || selectsStableSeries(matchers, names))
+        return (0,units/* problem */.CC)(READS_STABLE_REASON);
+    // Matchers are replaced starting from the last, so that the positions of the earlier ones stay valid.
+    let query = text;
+    for (const { node, replacement } of matchers.toReversed()) {
+        if (replacement !== null)
+            query = `${query.slice(0, node.from)}${replacement}${query.slice(node.to)}`;
+    }
+    const replacedLabels = new Set(matchers
+        .filter(({ label, replacement }) => replacement?.startsWith(`${label}=`) === false)
+        .map(({ label }) => label));
+    const includedStable = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
+    if ((0,syntax/* hasPerVersionPlaceholder */.Vl)(query) && !query.includes(CANARY_HASH_PLACEHOLDER))
+        return (0,units.ok)({ query, replacedLabels: [...replacedLabels], includedStable });
+    if (query.includes('nginx_ingress'))
+        return (0,units/* problem */.CC)('ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`');
+    return (0,units/* problem */.CC)(NO_VERSION_SELECTOR_PROBLEM);
+};
+/**
+ * If two queries measure the same value for the canary and for stable, returns one query for either version. Otherwise
+ * returns null.
+ */
+const mergeCanaryAndStableQueries = (canary, stable, names) => {
+    const canaryQuery = rewriteQueryWithVersionPlaceholders(canary, names);
+    if (!canaryQuery.ok || canaryQuery.value.includedStable)
+        return null;
+    const stableAsCanary = [
+        stable.replaceAll(STABLE_HASH_PLACEHOLDER, CANARY_HASH_PLACEHOLDER),
+        stable.replaceAll('-primary', ''),
+        stable.replaceAll('-primary', '-canary'),
+    ];
+    if (names.stableService) {
+        stableAsCanary.push(stable.replaceAll(`"${names.stableService}"`, `"${names.canaryService}"`));
+    }
+    const isSameQuery = stableAsCanary.some((candidate) => candidate !== stable && compactQueryWhitespace(candidate) === compactQueryWhitespace(canary));
+    return isSameQuery ? canaryQuery.value : null;
+};
+
+;// CONCATENATED MODULE: ./lib/migrate/metrics/query-shape.js
+// Infers from a PromQL query's syntax tree whether it returns a single series, returns a total, or depends on its
+// range.
+
+
+
+const parseRootExpression = (query) => (0,syntax/* getRootExpressionNode */.py)((0,tree/* parseTreeWithPlaceholders */.CX)(query).top);
+const getFunctionName = (node, query) => getSyntaxNodeText(node?.firstChild, query).toLowerCase();
+const listExpressionOperands = (node) => {
+    if (node.name === 'BinaryExpr')
+        return [node.firstChild, node.lastChild].filter((operand) => operand !== null);
+    if (node.name === 'ParenExpr' || node.name === 'UnaryExpr')
+        return node.lastChild === null ? [] : [node.lastChild];
+    return node.getChild('FunctionCallBody')?.getChildren('Expr') ?? [];
+};
+const isRangeVectorNode = ({ name }) => name === 'MatrixSelector' || name === 'SubqueryExpr';
+const isNumberLiteralNode = ({ name }) => name === 'NumberDurationLiteral';
+/**
+ * True if the expression returns at most one series. `removedLabels` are the labels that an enclosing function removes.
+ */
+const isSingleSeriesExpression = (node, query, removedLabels = []) => {
+    const name = getFunctionName(node, query);
+    if (isNumberLiteralNode(node) || node.name === 'StringLiteral')
+        return true;
+    if (node.name === 'FunctionCall' && name === 'scalar')
+        return true;
+    if (node.name === 'AggregateExpr') {
+        const modifier = node.getChild('AggregateModifier');
+        if (modifier === null)
+            return !['topk', 'bottomk', 'count_values'].includes(name);
+        const fixedLabels = listLabelMatcherNodes(node)
+            .map((matcherNode) => parseLabelMatcherNode(matcherNode, query))
+            .filter(({ operator }) => operator === '=')
+            .map(({ label }) => label);
+        const labels = modifier.getChild('GroupingLabels')?.getChildren('LabelName') ?? [];
+        return (getFunctionName(modifier, query) === 'by' &&
+            labels.every((label) => [...removedLabels, ...fixedLabels].includes(getSyntaxNodeText(label, query))));
+    }
+    if (!['FunctionCall', 'BinaryExpr', 'ParenExpr', 'UnaryExpr'].includes(node.name))
+        return false;
+    return listExpressionOperands(node).every((operand) => isSingleSeriesExpression(operand, query, name === 'histogram_quantile' ? ['le'] : removedLabels));
+};
+/** True if the query returns at most one series, however many pods there are. */
+const isSingleSeriesQuery = (query) => {
+    const root = parseRootExpression(query);
+    // A range vector is treated as a single series, so that it is not wrapped in `min()` or `max()`. Metric validation
+    // later rejects the query.
+    return root === null || isRangeVectorNode(root) || isSingleSeriesExpression(root, query);
+};
+/**
+ * Returns the exponent n for which a PromQL expression's value is proportional to traffic^n. It is 1 for a sum, count
+ * or rate, and 0 for a ratio of two sums.
+ */
+const computeTrafficScalingExponent = (node, query) => {
+    const name = getFunctionName(node, query);
+    if (node.name === 'AggregateExpr' && (name === 'sum' || name === 'count'))
+        return 1;
+    if (node.name === 'FunctionCall' && name.startsWith('histogram_'))
+        return name === 'histogram_count' ? 1 : 0;
+    if (node.name === 'FunctionCall' && ['rate', 'irate', 'increase'].includes(name))
+        return 1;
+    const exponents = listExpressionOperands(node).map((operand) => computeTrafficScalingExponent(operand, query));
+    const isRatio = node.name === 'BinaryExpr' && node.getChild('Div') !== null;
+    return isRatio ? (exponents[0] ?? 0) - (exponents[1] ?? 0) : Math.max(0, ...exponents);
+};
+/** True if the query's value is a total, which is lower for a version that gets less of the traffic. */
+const isTrafficDependentTotal = (query) => {
+    const root = parseRootExpression(query);
+    return root !== null && computeTrafficScalingExponent(root, query) > 0;
+};
+/**
+ * True if a longer range may change the scale of the query's value, as with `increase` or `max_over_time`. Only `rate`
+ * and `irate` count as unaffected, because they are per second.
+ */
+const isRangeSensitiveQuery = (query) => (0,tree/* listSyntaxNodes */.hF)((0,tree/* parseTreeWithPlaceholders */.CX)(query).top)
+    .filter(isRangeVectorNode)
+    .some((range) => !['rate', 'irate'].includes(getFunctionName(range.parent?.parent, query)));
+
 // EXTERNAL MODULE: ./node_modules/yaml/dist/index.js
 var dist = __webpack_require__(38815);
 ;// CONCATENATED MODULE: ./lib/migrate/print/check.js
@@ -924,7 +1194,7 @@ const withFallbackMetricsPreset = (field, rows, address = '') => {
  */
 const convertRatioToErrorCounters = (query, { min, max }) => {
     const recognised = (0,recognise/* recogniseQuery */.o)(query);
-    if (recognised?.failures === undefined || !(0,query_shape/* isSingleSeriesQuery */.oJ)(query))
+    if (recognised?.failures === undefined || !isSingleSeriesQuery(query))
         return null;
     const { formula, requests, failures } = recognised;
     // Another counter need not count a part of the requests.
@@ -965,11 +1235,11 @@ const aggregateToSingleSeries = (query, { limits, series }) => {
         metrics.push({ query: `${maxAggregator}(${query})`, max });
     return metrics;
 };
-const restoreOriginalQueryRange = (query, range) => range !== undefined && (0,query_shape/* isRangeSensitiveQuery */.Aw)(query) ? query.replaceAll('{{window}}', range) : query;
+const restoreOriginalQueryRange = (query, range) => range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 const convertToQueryMetric = (sourceQuery, metric) => {
     const { name, queryField, limits, timingConfig, queryWindow, series } = metric;
     const query = restoreOriginalQueryRange(sourceQuery, queryWindow);
-    const isSingleSeries = (0,query_shape/* isSingleSeriesQuery */.oJ)(query) || Object.keys(limits).length === 0;
+    const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
     const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
         name,
         language: 'promql',
@@ -990,12 +1260,12 @@ const stripParentheses = (node) => node?.name === 'ParenExpr' ? stripParentheses
 const convertCanaryToStableRatio = (metric, { names }) => {
     const { name, queryField, query, limits, timingConfig, queryWindow } = metric;
     const { min, max } = limits;
-    const root = stripParentheses((0,query_shape/* parseRootExpression */.mL)(query));
+    const root = stripParentheses(parseRootExpression(query));
     if (names.switchesSelector === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null)
         return null;
-    const [canary = '', stable = ''] = (0,query_shape/* listExpressionOperands */.Z4)(root).map((operand) => (0,version_selectors/* getSyntaxNodeText */.pf)(stripParentheses(operand), query));
-    const mergedQuery = (0,version_selectors/* mergeCanaryAndStableQueries */.bz)(canary, stable, names);
-    if (mergedQuery === null || (0,query_shape/* isTrafficDependentTotal */.Z6)(mergedQuery.query) || !(0,query_shape/* isSingleSeriesQuery */.oJ)(mergedQuery.query))
+    const [canary = '', stable = ''] = listExpressionOperands(root).map((operand) => getSyntaxNodeText(stripParentheses(operand), query));
+    const mergedQuery = mergeCanaryAndStableQueries(canary, stable, names);
+    if (mergedQuery === null || isTrafficDependentTotal(mergedQuery.query) || !isSingleSeriesQuery(mergedQuery.query))
         return null;
     if (min === undefined && max === undefined)
         return null;
@@ -1024,15 +1294,15 @@ const convertPrometheusMetric = (metric, conversionContext) => {
     const ratioRow = convertCanaryToStableRatio(metric, conversionContext);
     if (ratioRow !== null)
         return validateConvertedMetric([ratioRow], conversionContext);
-    const rewrittenQuery = (0,version_selectors/* rewriteQueryWithVersionPlaceholders */.hM)(metric.query, conversionContext.names);
+    const rewrittenQuery = rewriteQueryWithVersionPlaceholders(metric.query, conversionContext.names);
     if (!rewrittenQuery.ok)
         return rewrittenQuery;
     const { query, replacedLabels, includedStable } = rewrittenQuery.value;
     if ((includedStable || appliesAfterFirstWeight === true) &&
         (limits.min ?? 0) > NEAR_ZERO_THRESHOLD &&
-        (0,query_shape/* isTrafficDependentTotal */.Z6)(query))
+        isTrafficDependentTotal(query))
         return (0,units/* problem */.CC)(MINIMUM_ON_TOTAL_REASON);
-    if (series === 'any' && Object.keys(limits).length > 1 && !(0,query_shape/* isSingleSeriesQuery */.oJ)(query))
+    if (series === 'any' && Object.keys(limits).length > 1 && !isSingleSeriesQuery(query))
         return (0,units/* problem */.CC)('it passes if any series is within a range. Rewrite the query to return one value');
     const rows = [];
     const counterConfig = convertRatioToErrorCounters(query, limits);
@@ -1074,8 +1344,6 @@ const substituteTemplateVariables = (text, findValue) => {
     return (0,units.ok)(result);
 };
 
-// EXTERNAL MODULE: ./lib/config/metrics/syntax.js
-var syntax = __webpack_require__(24673);
 // EXTERNAL MODULE: ./lib/config/text/names.js
 var names = __webpack_require__(32288);
 ;// CONCATENATED MODULE: ./lib/migrate/metrics/vendors.js
@@ -1099,7 +1367,7 @@ const VENDOR_CONVERTERS = {
         }),
         convertQuery: (sourceQuery) => sourceQuery
             .replace(/([{(,]) | (?=[})])/g, '$1')
-            .replace(new RegExp(`[\\w.-]+:[\\w*-]*${version_selectors/* CANARY_HASH_PLACEHOLDER */.Uh}[*-]*`, 'g'), 'kube_deployment:{{deployment}}'),
+            .replace(new RegExp(`[\\w.-]+:[\\w*-]*${CANARY_HASH_PLACEHOLDER}[*-]*`, 'g'), 'kube_deployment:{{deployment}}'),
         note: ' Check the `site`.',
     },
     newrelic: {
@@ -1170,10 +1438,10 @@ const convertVendorMetric = (metric, provider, conversionContext) => {
     const services = new Set(metric.query
         .match(/(?<=_service\w*\W{1,5})[\w-]+/g)
         ?.filter((name) => conversionContext.names.services.includes(name)));
-    if (query.includes(version_selectors/* STABLE_HASH_PLACEHOLDER */.Lj) || query.includes('-primary') || services.size > 1)
-        return (0,units/* problem */.CC)(version_selectors/* READS_STABLE_REASON */.$T);
-    if (!(0,syntax/* hasPerVersionPlaceholder */.Vl)(query) || query.includes(version_selectors/* CANARY_HASH_PLACEHOLDER */.Uh))
-        return (0,units/* problem */.CC)(`${version_selectors/* NO_VERSION_LABEL_REASON */.V_}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
+    if (query.includes(STABLE_HASH_PLACEHOLDER) || query.includes('-primary') || services.size > 1)
+        return (0,units/* problem */.CC)(READS_STABLE_REASON);
+    if (!(0,syntax/* hasPerVersionPlaceholder */.Vl)(query) || query.includes(CANARY_HASH_PLACEHOLDER))
+        return (0,units/* problem */.CC)(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
     const { every: _, ...timingConfig } = metric.timingConfig;
     const metrics = [{ name: metric.name, query, ...metric.limits, ...timingConfig, ...buildDryRunConfig(metric) }];
     const addedInputs = { store, ...vendor.convertInputs(provider) };
@@ -1182,7 +1450,7 @@ const convertVendorMetric = (metric, provider, conversionContext) => {
         .match(/(?<=secrets\.)\w+/g) ?? [];
     const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
     const { sharesLabelsWithStable, canaryService } = conversionContext.names;
-    const selectsCanary = [version_selectors/* CANARY_HASH_PLACEHOLDER */.Uh, canaryService || version_selectors/* CANARY_HASH_PLACEHOLDER */.Uh].some((name) => metric.query.includes(name));
+    const selectsCanary = [CANARY_HASH_PLACEHOLDER, canaryService || CANARY_HASH_PLACEHOLDER].some((name) => metric.query.includes(name));
     const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
     const rows = [{ ...Row.changed(metric.queryField, text, { metrics }), addedInputs }];
     if (includedStable)
@@ -2292,7 +2560,7 @@ const resolveRolloutFieldRef = (rollout, path) => {
     if (path === 'metadata.namespace')
         return '{{namespace}}';
     if (path === 'status.currentPodHash')
-        return version_selectors/* CANARY_HASH_PLACEHOLDER */.Uh;
+        return CANARY_HASH_PLACEHOLDER;
     // Other status fields are specific to one release, and a pod's `env` may hold secrets, so neither is resolved.
     if (/^status\.|\benv\b/.test(path))
         return null;
@@ -2302,7 +2570,7 @@ const resolveRolloutFieldRef = (rollout, path) => {
 const resolveAnalysisArgument = (argument, rollout) => {
     const hash = argument.text('valueFrom', 'podTemplateHashValue');
     if (hash !== '')
-        return hash === 'Latest' ? version_selectors/* CANARY_HASH_PLACEHOLDER */.Uh : version_selectors/* STABLE_HASH_PLACEHOLDER */.Lj;
+        return hash === 'Latest' ? CANARY_HASH_PLACEHOLDER : STABLE_HASH_PLACEHOLDER;
     if (!argument.isSet('value'))
         return resolveRolloutFieldRef(rollout, argument.text('valueFrom', 'fieldRef', 'fieldPath'));
     return (0,credentials/* isCredentialName */.hN)(argument.text('name')) ? null : argument.text('value');
@@ -4467,8 +4735,8 @@ const convertAllReleases = (migrationSources, request) => {
     return { migrations, skipped };
 };
 
-// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 168 modules
-var compose = __webpack_require__(7944);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 166 modules
+var compose = __webpack_require__(35881);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/configure.js
 var configure = __webpack_require__(4645);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/early-warnings.js
