@@ -42,13 +42,8 @@ const encodeMember = (rollout: Rollout, index: number, level: number, holder: Lo
   if (rollout.members === undefined) return Buffer.from(line);
   // A line that is too long to be read back must count as too large, however well it compresses.
   const isReadable = Buffer.byteLength(line) <= MAX_STATE_BYTES;
-  return gzipSync(
-    index === 0
-      ? line
-      : `
-${line}`,
-    { level: isReadable ? GZIP_LEVEL : 0 },
-  );
+  const separator = index === 0 ? '' : '\n';
+  return gzipSync(separator + line, { level: isReadable ? GZIP_LEVEL : 0 });
 };
 
 const joinMembers = ({ members, plan }: Rollout, encoded: readonly Buffer[]): string => {
