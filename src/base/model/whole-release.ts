@@ -205,6 +205,8 @@ export const wholeReleaseSchema = z.object({
   outOfService: z.array(z.object({ deployment: objectNameSchema, why: textSchema })).exactOptional(),
   /** The existing objects, such as a Role, that get the release's additions before the canary starts. */
   extendedObjects: z.array(releasedRefSchema).max(MAX_OBJECT_CHANGES).exactOptional(),
+  /** The objects with data that `allow` lets the release delete. Any other such object is kept. */
+  allowedDeletions: z.array(releasedRefSchema).exactOptional(),
   /** The existing objects that a Helm upgrade takes into its chart. A rollback must not delete them. */
   adoptedObjects: z.array(releasedRefSchema).max(MAX_OBJECT_CHANGES).exactOptional(),
   /** The Services of the canaries' Deployments whose ports change. */
@@ -244,8 +246,6 @@ export const wholeReleaseSchema = z.object({
       rollbackTo: countSchema.exactOptional(),
       /** In a rollback, the objects that Helm would delete, and that are marked to be kept while it runs. */
       keptObjects: z.array(releasedRefSchema).exactOptional(),
-      /** The objects with data that `allow` lets the upgrade delete. Any other such object is kept. */
-      allowedDeletions: z.array(releasedRefSchema).exactOptional(),
       /** In a rollback, the digest of the release whose rollback record corrects the revision in `rollbackTo`. */
       undoneDigest: textSchema.exactOptional(),
       /**

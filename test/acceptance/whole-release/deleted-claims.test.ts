@@ -112,7 +112,10 @@ describe.concurrent('a chart that no longer has a claim', () => {
       const hook = buildClaim('uploads');
       hook.metadata.annotations = { 'helm.sh/hook': 'pre-upgrade' };
 
-      expectStatus(await team.deploy(buildApp('2', hook)), 'promoted', 'completed', 0);
+      const release = await team.deploy(buildApp('2', hook));
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.summary).not.toContain('kubectl delete');
       expect(listClaims(team)).toEqual(['uploads']);
     }));
 });
@@ -169,11 +172,55 @@ describe.concurrent.each(TEAM_TOOLS)('a StatefulSet that is scaled down with %s'
         const plan = await team.deploy(buildApp('2', buildDatabase(1, { whenScaled })), { command: 'plan', allow });
         const errors = plan.result.findings.filter(({ severity }) => severity === 'error');
 
-        expect(errors.map(({ where }) => where)).toEqual(claims.map((name) => `PersistentVolumeClaim ${name}`));
+        expect(errors.map(({ where }) => where)).toEqual(claims.map((name) => `PersistentVolumeClaim shop/${name}`));
       },
       tool,
     ),
   );
+
+  test('keeps the size that it got during the canary', () =>
+    inTeamWith(
+      [buildDatabase(0, { whenScaled: 'Delete' })],
+      async (team) => {
+        const objects = buildApp('2', buildDatabase(0, { whenScaled: 'Delete', whenDeleted: 'Retain' }));
+        const readDatabase = () => team.cluster.get('apps/v1', 'StatefulSet', 'shop', 'db') as KubeObject;
+        expectStatus(await team.deploy(objects, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
+        editObject(team, readDatabase(), ({ spec }) => Object.assign(spec ?? {}, { replicas: 2 }));
+        const resumed = await team.deploy(objects, { command: 'resume' });
+
+        expect(readDatabase().spec).toMatchObject({
+          replicas: 2,
+          persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' },
+        });
+        expect(resumed.result.warnings.filter((text) => text.startsWith('StatefulSet db'))).toHaveLength(1);
+      },
+      tool,
+    ));
+});
+
+describe.concurrent.each([
+  ['--atomic', ['PersistentVolumeClaim shop/data-db-1']],
+  ['', []],
+])('a Helm upgrade with the flags `%s` is rejected for %j', (flag, places) => {
+  const listErrorPlaces = async (team: Team, database: KubeObject) => {
+    const helm = `${team.toInputs(buildApp('2', database))['helm']} ${flag}`;
+    const { findings } = (await team.release({ command: 'plan', helm })).result;
+    return findings.filter(({ severity }) => severity === 'error').map(({ where }) => where);
+  };
+
+  test('if a new StatefulSet takes over an existing claim', () =>
+    inTeamWith([], async (team) => {
+      team.cluster.apply([buildClaim('data-db-1')]);
+
+      expect(await listErrorPlaces(team, buildDatabase(2, { whenDeleted: 'Delete' }))).toEqual(places);
+    }));
+
+  test('if the earlier revision lacks a pod that was added by hand', () =>
+    inTeamWith([buildDatabase(1, { whenScaled: 'Delete' })], async (team) => {
+      team.cluster.apply([buildDatabase(2, { whenScaled: 'Delete' })]);
+
+      expect(await listErrorPlaces(team, buildDatabase(2, { whenScaled: 'Delete' }))).toEqual(places);
+    }));
 });
 
 test('a Helm rollback keeps an object that the release adopted, and deletes one that it created', () => {
@@ -189,3 +236,13 @@ test('a Helm rollback keeps an object that the release adopted, and deletes one 
     expect([names.includes('adopted'), names.includes('created')]).toEqual([true, false]);
   });
 });
+
+test('a Helm upgrade with `--atomic` does not start if a StatefulSet was scaled up during the canary', () =>
+  inTeamWith([buildDatabase(0, { whenScaled: 'Delete' })], async (team) => {
+    const helm = `${team.toInputs(buildApp('2', buildDatabase(0, { whenScaled: 'Delete' })))['helm']} --atomic`;
+    expectStatus(await team.release({ helm, weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
+    team.cluster.apply([buildDatabase(2, { whenScaled: 'Delete' })]);
+
+    expectStatus(await team.release({ helm, command: 'resume' }), 'rolled-back', 'promote-failed', 1);
+    expect(team.helm?.history).toHaveLength(1);
+  }));

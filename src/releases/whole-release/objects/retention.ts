@@ -88,16 +88,24 @@ const listOrdinals = (statefulSet: KubeObject): readonly number[] => {
   return Array.from({ length: getReplicaCount(statefulSet) }, (_, index) => start + index);
 };
 
+/** Lists the names of the claims that a StatefulSet's pods use. */
+export const listStatefulSetClaims = (object: KubeObject, ordinals = listOrdinals(object)): readonly string[] =>
+  asRecordArray(asRecord(object['spec'])['volumeClaimTemplates']).flatMap(({ metadata }) =>
+    ordinals.map((ordinal) => `${asRecord(metadata)['name']}-${object.metadata.name}-${ordinal}`),
+  );
+
 /** Lists the claims that Kubernetes deletes if an update removes pods from a StatefulSet with `whenScaled: Delete`. */
 export const listClaimsDeletedByScaleDown = (live: KubeObject, updated: KubeObject): readonly string[] => {
   const { whenScaled } = asRecord(asRecord(updated['spec'])['persistentVolumeClaimRetentionPolicy']);
   if (live.kind !== 'StatefulSet' || whenScaled !== 'Delete') return [];
   const remainingOrdinals = new Set(listOrdinals(updated));
   const removedOrdinals = listOrdinals(live).filter((ordinal) => !remainingOrdinals.has(ordinal));
-  return asRecordArray(asRecord(live['spec'])['volumeClaimTemplates']).flatMap(({ metadata }) =>
-    removedOrdinals.map((ordinal) => `${asRecord(metadata)['name']}-${live.metadata.name}-${ordinal}`),
-  );
+  return listStatefulSetClaims(live, removedOrdinals);
 };
+
+/** Returns a StatefulSet's manifest with the pods that it has now. */
+export const withLivePods = (manifest: KubeObject, live: KubeObject): KubeObject =>
+  withSpecFields(manifest, { replicas: getReplicaCount(live), ordinals: asRecord(live['spec'])['ordinals'] });
 
 export const hasActiveJobs = ({ kind, status }: KubeObject): boolean =>
   kind === 'CronJob' && asArray(asRecord(status)['active']).length > 0;

@@ -23,7 +23,7 @@ import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
 import { checkAutoscaledReplicas } from './autoscaled.ts';
 import { listAdoptedObjects } from './chart.ts';
 import { type ClusterComparison, compareReleaseObjectsWithCluster } from './cluster-comparison.ts';
-import { checkWritesKeepData } from './data-loss.ts';
+import { checkWritesKeepData, listClaimsLostByWrite } from './data-loss.ts';
 import { loadDesiredRelease } from './desired-release.ts';
 import { checkHooksReplacingStableConfig, checkJobSchedule, withTestedHooksDeferred } from './jobs.ts';
 import { planMovingTags } from './moving-tags.ts';
@@ -119,14 +119,13 @@ const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext, report:
 type HelmPlan = NonNullable<PlannedWholeRelease['helm']>;
 
 const withDataProtection = (helm: HelmPlan, { deletions, persistentHooks }: ClusterComparison): HelmPlan => {
-  const { keptObjects = [], allowedDeletions = [] } = deletions;
+  const { keptObjects = [] } = deletions;
   // `helm uninstall` leaves a chart's hooks, and the next install would delete them to create them again.
   const replacesHookWithData =
     helm.revision === 0 && persistentHooks.some(({ live }) => live !== null && isHookProtectedFromDeletion(live));
   return {
     ...helm,
     ...(keptObjects.length > 0 && { keptObjects }),
-    ...(allowedDeletions.length > 0 && { allowedDeletions }),
     ...(replacesHookWithData && { hasHookWithData: true }),
   };
 };
@@ -159,7 +158,6 @@ const buildReleasePlanFromClusterDiff = (
     checkFieldsOfOtherApplyManagers(items, report);
   if (via === 'apply' && undoneDigest === undefined) checkRenderedSecrets(items, report);
   checkRollbackKeepsMigrations(planning, report);
-  checkWritesKeepData(planning, desiredRelease, items, report);
   const others =
     via === 'followers' || isFirst
       ? NO_OTHER_DEPLOYMENTS
@@ -174,6 +172,8 @@ const buildReleasePlanFromClusterDiff = (
     .map(({ ref }) => ref.name);
   const extendedObjects = listExtensions(items, changes);
   const adoptedObjects = listAdoptedObjects(planning, desiredRelease, items);
+  // A release only starts if `allow` names each of these deletions.
+  const allowedDeletions = [...(deletions.allowedDeletions ?? []), ...items.flatMap(listClaimsLostByWrite)];
   const { keptConfig = [] } = deletions;
   const staleRollbackRecords = [...new Set(namedDeployments.flatMap(({ live }) => listRollbackRecordNames(live)))];
   const record = readReleaseRecord(stable);
@@ -203,6 +203,7 @@ const buildReleasePlanFromClusterDiff = (
     ...(isKubectlServerSide && { isKubectlServerSide }),
     ...(keptConfig.length > 0 && { keptConfig }),
     ...(extendedObjects.length > 0 && { extendedObjects }),
+    ...(allowedDeletions.length > 0 && { allowedDeletions }),
     ...(adoptedObjects.length > 0 && { adoptedObjects }),
     ...(autoscaledWorkloads.length > 0 && { autoscaledWorkloads: autoscaledWorkloads.map(({ ref }) => ref) }),
     ...(spec.groupDeployments !== undefined && { group: spec.groupDeployments }),
@@ -242,14 +243,17 @@ export const planMultiObjectRelease = async (
   if (!comparison.ok) return comparison;
   const planned = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds, report);
   const { via, changes, migrations, configCopies } = planned.plan;
-  if (
-    changes.length > MAX_OBJECT_CHANGES ||
-    Math.max(migrations.length, configCopies.length) > MAX_MIGRATIONS_OR_COPIES
-  ) {
-    const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
+  for (const [count, limit, noun] of [
+    [changes.length, MAX_OBJECT_CHANGES, 'changed objects'],
+    [migrations.length, MAX_MIGRATIONS_OR_COPIES, 'hooks and migrations'],
+    [configCopies.length, MAX_MIGRATIONS_OR_COPIES, 'changed ConfigMaps and Secrets that its canaries read'],
+  ] as const) {
+    if (count <= limit) continue;
+    const message = `The release has ${count} ${noun}. The limit is ${limit}`;
     const advice = 'Release a part of it separately';
     return problem([createFinding('application-too-large', { where: via, message, advice })]);
   }
+  await checkWritesKeepData(planning, desiredResult.value, planned.items, report);
   const movingTags = await planMovingTags(planning, planned, report);
   checkLatePrerequisites(planned, report);
   const traffic = await planTrafficCheck(planning, planned, report);

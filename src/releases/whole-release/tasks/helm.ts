@@ -7,7 +7,11 @@ import { hashWithoutRestarts } from '../../../base/kube/pod-template.ts';
 import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/restarts.ts';
 import { getWorkloadPodTemplate, listWorkloadImages, withPodTemplateAnnotation } from '../../../base/kube/workloads.ts';
-import { isHelmPlannedLast, type PlannedWholeRelease } from '../../../base/model/whole-release.ts';
+import {
+  type GeneratedDocument,
+  isHelmPlannedLast,
+  type PlannedWholeRelease,
+} from '../../../base/model/whole-release.ts';
 import { asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
@@ -27,7 +31,6 @@ import { resolveFieldConflicts } from './hand-over.ts';
 import { annotateStableAndRunHelm, rollBackHelmRelease } from './helm-rollback.ts';
 import { runUpgradeWithDataKept } from './helm-upgrade-data.ts';
 import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
-import type { LiveObject } from './keep.ts';
 import { describeBlockedPod } from './readiness.ts';
 import { findHelmClientForPlannedRelease, loadReleaseSource } from './release-files.ts';
 import { createTaskFailure, TASK_DONE, type Task, type TaskInput, type TaskResult } from './result.ts';
@@ -118,16 +121,15 @@ const loadHelmHistory = async (helm: HelmClient): Promise<TaskInput<readonly Hel
 };
 
 /**
- * Renders the chart with the random values, such as passwords, that it generated during planning, and with the current
- * size of autoscaled workloads. Returns null if Helm's own rendering already has those values.
+ * Renders the chart with the random values, such as passwords, that it generated during planning, and with the
+ * workloads that keep their current size. Returns null if Helm's own rendering already has those values.
  */
 const renderChartWithKeptValues = async (
   context: TaskContext,
   helm: HelmClient,
-  { chart, objects }: ReleaseSource,
-  autoscaled: readonly LiveObject[],
+  { chart }: ReleaseSource,
+  resized: readonly GeneratedDocument[],
 ): AsyncHelmResult<RenderedManifests | null> => {
-  const resized = listResizedDocuments(context, objects, autoscaled);
   const generated = context.plan.helm?.generatesValues === true ? (chart?.generated ?? []) : [];
   const documents = [...resized, ...generated.filter(({ id }) => !resized.some((document) => document.id === id))];
   if (chart === undefined || documents.length === 0) return ok(null);
@@ -160,9 +162,10 @@ const upgradeHelmRelease = async (
   const runsHooks =
     context.plan.helm?.hasHookWithData !== true && !context.plan.migrations.some(({ isHook }) => isHook);
   const logLine = `Running helm upgrade ${helm.command.releaseName}${runsHooks ? '' : ' with --no-hooks'}`;
-  const invokeHelmUpgrade = (): Promise<TaskResult> =>
+  const invokeHelmUpgrade = (documents: readonly GeneratedDocument[]): Promise<TaskResult> =>
     annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
-      const rendering = await renderChartWithKeptValues(context, helm, source.value, autoscaled.value);
+      const resized = [...documents, ...listResizedDocuments(context, source.value.objects, autoscaled.value)];
+      const rendering = await renderChartWithKeptValues(context, helm, source.value, resized);
       return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
     });
   return runUpgradeWithDataKept(context, helm, history, objects, invokeHelmUpgrade);

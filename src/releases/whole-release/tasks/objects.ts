@@ -10,11 +10,12 @@ import type { ObjectChange, ReleaseRecord } from '../../../base/model/whole-rele
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { buildCreateRequest, buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
-import { holdsDataOfOthers } from '../objects/retention.ts';
+import { holdsDataOfOthers, withLivePods } from '../objects/retention.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { isObjectPrunable } from '../plan/prune.ts';
 import { listCreatedRefs, loadUndoneRelease } from '../rollback/undone-release.ts';
 import { deleteObjectIfSafe } from './delete.ts';
+import { describeKeptSize, isUnplannedScaleDown } from './late-scale-down.ts';
 import { loadNextVersion } from './next-version.ts';
 import { describeMissingFiles, loadChartOrManifestsMatchingPlan } from './release-files.ts';
 import { createTaskFailure, type Task, type TaskInput, type TaskResult, toTaskError } from './result.ts';
@@ -80,20 +81,26 @@ export const loadChangedVersion = async (
 
 const LOG_VERB_BY_ACTION = { create: 'Created', update: 'Applied', restart: 'Restarted' } as const;
 
-const applyPlannedChange = (context: TaskContext, change: ObjectChange): Promise<TaskResult> => {
+const applyPlannedChange = async (context: TaskContext, change: ObjectChange): Promise<TaskResult> => {
   const { ref, action } = change;
   const { plan, stable } = context;
   if (action === 'delete') return (plan.undoneDigest === undefined ? pruneObject : deleteCreatedObject)(context, ref);
+  let keepsSize = false;
   const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
     const next = await loadChangedVersion(context, change, live);
     if (!next.ok) return next.problem;
     if (next.value === null) return null;
-    if (live !== null) return buildMergePatchRequest(ref, live, next.value);
+    if (live !== null) {
+      keepsSize = isUnplannedScaleDown(context, live, next.value);
+      return buildMergePatchRequest(ref, live, keepsSize ? withLivePods(next.value, live) : next.value);
+    }
     if (ref.kind !== stable.kind || ref.name !== stable.name) return buildCreateRequest(ref, next.value);
     const record = { [RELEASE_RECORD_ANNOTATION]: serializeFirstReleaseRecord(context) };
     return buildCreateRequest(ref, withAddedAnnotations(next.value, record));
   };
-  return writeWithRetry(context, ref, buildRequest, `${LOG_VERB_BY_ACTION[action]} ${formatObjectName(ref)}`);
+  const logLine = `${LOG_VERB_BY_ACTION[action]} ${formatObjectName(ref)}`;
+  const result = await writeWithRetry(context, ref, buildRequest, logLine);
+  return result.kind === 'done' && keepsSize ? { kind: 'done', note: describeKeptSize(ref.name) } : result;
 };
 
 export const buildApplyChangeTask = (context: TaskContext, change: ObjectChange): Task => ({

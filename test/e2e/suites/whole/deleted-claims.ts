@@ -63,6 +63,18 @@ const runClaimAddedDuringCanaryCase = async (app: HelmApp): Promise<void> => {
   app.expectEqual('the report names the claim', resumed.summary.includes('persistentvolumeclaim/uploads'), true);
 };
 
+const runScaledDuringCanaryCase = async (app: HelmApp): Promise<void> => {
+  if (isLeftOutOnOldest(app.context.claims, 'late-scale-up', 'persistentVolumeClaimRetentionPolicy')) return;
+  await app.install('queueReplicas=1');
+  const inputs = { helm: `upgrade shop ${app.chart} --set tag=v2,queueReplicas=1`, weights: '20, 50' };
+  app.expectOutcome('the release', await app.start({ ...inputs, until: '20' }).done, 'paused, paused');
+  await app.kubectl(['scale', 'statefulset/queue', '--replicas=2']);
+  await waitForCondition('the new claim exists', async () => (await readClaimIdentity(app, 'data-queue-1')) !== '');
+
+  app.expectOutcome('`command: resume`', await app.start({ ...inputs, command: 'resume' }).done, PROMOTED_OUTCOME);
+  app.expectEqual('the StatefulSet keeps its size', await app.field('statefulset/queue', '.spec.replicas'), '2');
+};
+
 /** `helm uninstall` leaves a chart's hooks, and plain Helm would replace them in the next install. */
 const runReinstallCase = async (app: HelmApp): Promise<void> => {
   await app.install('claimHook=true');
@@ -89,6 +101,7 @@ export const DELETED_CLAIM_CASES: readonly HelmCase[] = [
   { name: 'queue', short: [], play: runStatefulSetCase },
   { name: 'failed-install', short: [], play: runFailedInstallCase },
   { name: 'late-claim', short: [], play: runClaimAddedDuringCanaryCase },
+  { name: 'late-scale-up', short: [], play: runScaledDuringCanaryCase },
   { name: 'reinstall', short: [], play: runReinstallCase },
   { name: 'adopted-claim', short: [], play: runAtomicAdoptionCase },
 ];
