@@ -107,6 +107,8 @@ const CHANGED_STABLE_ADVICE = inlineText`The canary is gone, and no rollout is o
 
 const adviseOnIncompleteRelease = (target: Target, cliName: CliName): InlineText => {
   const advice = inlineText`Stable has the new version, and no rollout is open. Fix the cause and run again to apply the rest.`;
+  if (target.wholeRelease?.haltMessage !== undefined)
+    return inlineText`Stable has the earlier version, and no rollout is open. To restore the rest, release the earlier commit.`;
   // The next rollback would complete this one, and not undo it.
   if (target.wholeRelease && isRollbackPlan(target.wholeRelease)) return advice;
   const release = target.wholeRelease?.helm?.release;
