@@ -20,8 +20,11 @@ const FULL_HELP_FLAG = '--help-all';
 const formatHelpExamples = (examples: Subcommand['examples'], prefix: string): string =>
   `\nExamples:\n${examples.map(([comment, args]) => `  # ${comment}\n  ${`${prefix} ${args}`.trimEnd()}`).join('\n')}`;
 
-/** Matches the words that count as a boolean flag's value. An empty one comes from a shell variable that is not set. */
-const BOOLEAN_FLAG_VALUE = /^(?:true|false|)$/i;
+/**
+ * Matches the words that are meant as a boolean flag's value, so that a wrong one is rejected as such. An empty one
+ * comes from a shell variable that is not set.
+ */
+const BOOLEAN_FLAG_VALUE = /^(?:true|false|yes|no|on|off|0|1|)$/i;
 
 /**
  * Commander takes any word after a flag with an optional value as that value:

@@ -93,10 +93,20 @@ test("does not take another flag's value for a boolean flag", async () => {
   expect(values).toEqual({ deployment: 'checkout', image: '--sticky' });
 });
 
-test.each(['--skip-analysis no checkout', 'checkout --skip-analysis no', '--deployment checkout --skip-analysis no'])(
-  'rejects `rollback %s`, which names two Deployments',
-  async (words) => {
-    await expect(parseCommandLine(['rollback', ...words.split(' ')])).rejects.toMatchObject({ exitCode: 1 });
+test.each([
+  '--skip-analysis cart checkout',
+  'checkout --skip-analysis cart',
+  '--deployment checkout --skip-analysis cart',
+])('rejects `rollback %s`, which names two Deployments', async (words) => {
+  await expect(parseCommandLine(['rollback', ...words.split(' ')])).rejects.toMatchObject({ exitCode: 1 });
+});
+
+test.each(['no', 'off', '0'])(
+  'passes `--skip-analysis %s` on to be rejected, and takes it for no name',
+  async (word) => {
+    const { values } = await readFlagInputs(['rollback', '--skip-analysis', word, 'checkout']);
+
+    expect(values).toEqual({ deployment: 'checkout', 'skip-analysis': word });
   },
 );
 
