@@ -4,7 +4,7 @@ import type { NotifierSettings } from '../base/model/notification.ts';
 import { getInputDefinition, type InputName } from './inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/notifier-inputs.ts';
 import { type Header, readHeadersInput } from './providers/prometheus-headers.ts';
-import { type ConfigReader, getScalarInput } from './reader/fields.ts';
+import { type ConfigReader, getScalarInput, isInputCertainlyUnset } from './reader/fields.ts';
 import type { SourcePosition } from './text/tree.ts';
 
 const parseSlackMentions = (text: string): string | null => {
@@ -51,7 +51,7 @@ const checkNotifierDependencies = (
   { name, requiresOneOf }: NotifierInput<InputName>,
   place: SourcePosition,
 ): void => {
-  if (requiresOneOf.length === 0 || requiresOneOf.some((other) => reader.getInput(other) !== null)) return;
+  if (requiresOneOf.length === 0 || !requiresOneOf.every((other) => isInputCertainlyUnset(reader, other))) return;
   const requiredNames = requiresOneOf.map((other) => `\`${other}\``).join(' or ');
   const hint = requiredNames.includes('channel')
     ? '. In YAML, `#` starts a comment, so write the channel name without it'

@@ -82,7 +82,7 @@ const resolveReleasedImages = (
   }
   if (reader.getInput('image') !== null) return inputImages;
   if (reader.getInput('manifest') !== null || usesHelmOrApply(reader)) return [];
-  requireInput(reader, 'image', DROPPED_OUTPUT_HINT);
+  if (!reader.isPossiblyUnread('apply')) requireInput(reader, 'image', DROPPED_OUTPUT_HINT);
   return null;
 };
 

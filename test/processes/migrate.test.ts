@@ -52,7 +52,7 @@ test('`migrate` converts the whole workspace without any request to the cluster 
 });
 
 test('`migrate` with a glob and `deployment` converts one release into `.github/canary.yml`', async () => {
-  const { summary } = await runMigrate({ command: 'Migrate', from: 'shapes/w*.yaml', deployment: 'stock' });
+  const { summary } = await runMigrate({ from: 'shapes/w*.yaml', deployment: 'stock' });
 
   expect(summary).toContain('`.github/canary.yml`\n\n```yaml\ndeployment: stock');
 });

@@ -105,15 +105,17 @@ export const readProviderAddress = (
   title = 'Prometheus',
 ): ParsedProviderAddress | null => {
   const text = tree.text.trim();
+  const reject = (message: string): null => {
+    report(tree.place, message);
+    return null;
+  };
+  if (QUERY_API_PATH.test(text.replace(/\/*(?:\?.*)?$/s, '')))
+    return reject(`The ${title} URL is a query endpoint. Use the base URL, which ends before \`/api/v1\``);
   if (text.toLowerCase().startsWith('service:')) {
     const address = readServiceAddress(text, tree, report);
     return address === null ? null : { address, authorization: null };
   }
   const url = parseHttpUrl(text) ?? parseHttpUrl(withEncodedUserinfo(text));
-  const reject = (message: string): null => {
-    report(tree.place, message);
-    return null;
-  };
   if (url === null) return reject(describeInvalidProviderUrl(text, title));
   if (hasAtSignAfterHost(url))
     return reject(
@@ -122,8 +124,6 @@ export const readProviderAddress = (
   if (url.hash !== '')
     return reject(`The ${title} URL must not contain \`#\`. Use the base URL, not a page of the web UI`);
   const path = url.pathname.replace(/\/+$/, '');
-  if (QUERY_API_PATH.test(path))
-    return reject(`The ${title} URL is a query endpoint. Use the base URL, which ends before \`/api/v1\``);
   return {
     address: { kind: 'url', url: `${url.origin}${path}${url.search}` },
     authorization: buildBasicAuthHeader(url),

@@ -21,7 +21,6 @@ export interface AdapterCatalog {
 export interface RouteKind {
   /** The Kubernetes kind, such as `HTTPRoute`. */
   readonly kind: string;
-
   /** The kind's API group, such as `gateway.networking.k8s.io`. */
   readonly group: string;
   /**

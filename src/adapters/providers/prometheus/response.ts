@@ -52,7 +52,7 @@ export const parseQueryReply = (status: number, body: string, retryAfterMs: Ms |
       });
     case 404:
       return createUnreachable(
-        'HTTP 404, no Prometheus API at this URL. Check the path prefix: none by default for Prometheus, `/prometheus` for Mimir, `/select/0/prometheus` for a VictoriaMetrics cluster',
+        'HTTP 404, no Prometheus API at this URL. Leave out `/api/v1`, and check the path prefix: none by default for Prometheus, `/prometheus` for Mimir, `/select/0/prometheus` for a VictoriaMetrics cluster',
       );
     case 429:
       return createUnreachable('HTTP 429, too many requests', retryAfterMs);

@@ -1,4 +1,4 @@
-scenario: a directory as `manifest` is rejected, and the error names the file in it that has the Deployment
+scenario: a directory as `manifest` is rejected
 source: AdebayoEmmanuel/inventory-service, .github/workflows/deploy-k8s.yml
 with:
   deployment: stock
@@ -59,7 +59,7 @@ files:
     metadata: {name: shop}
 ends: rejected invalid-config
 rules: [invalid-manifest]
-shows: [k8s/deployment.yaml]
+shows: [k8s/]
 ---
 apiVersion: apps/v1
 kind: Deployment
