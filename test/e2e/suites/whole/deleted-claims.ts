@@ -66,7 +66,9 @@ const runClaimAddedDuringCanaryCase = async (app: HelmApp): Promise<void> => {
 const runScaledDuringCanaryCase = async (app: HelmApp): Promise<void> => {
   if (isLeftOutOnOldest(app.context.claims, 'late-scale-up', 'persistentVolumeClaimRetentionPolicy')) return;
   await app.install('queueReplicas=1');
-  const inputs = { helm: `upgrade shop ${app.chart} --set tag=v2,queueReplicas=1`, weights: '20, 50' };
+  // Without this flag, Helm 4 refuses to write a field that `kubectl scale` has changed.
+  const flag = app.major === 4 ? '--force-conflicts' : '';
+  const inputs = { helm: `upgrade shop ${app.chart} --set tag=v2,queueReplicas=1 ${flag}`, weights: '20, 50' };
   app.expectOutcome('the release', await app.start({ ...inputs, until: '20' }).done, 'paused, paused');
   await app.kubectl(['scale', 'statefulset/queue', '--replicas=2']);
   await waitForCondition('the new claim exists', async () => (await readClaimIdentity(app, 'data-queue-1')) !== '');
