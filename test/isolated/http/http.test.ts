@@ -40,6 +40,23 @@ test('sends a POST body intact, and does not retry the POST after a 5xx', async 
   expect(server.requests.map(({ line }) => line)).toEqual(['POST /']);
 });
 
+test.each(['before', 'while'])('a POST that is cancelled %s it is sent throws no uncaught error', async (moment) => {
+  const controller = new AbortController();
+  const server = await startServerWithCleanup(() => controller.abort());
+  const uncaughtErrors: unknown[] = [];
+  const onError = (error: unknown) => uncaughtErrors.push(error);
+  process.on('uncaughtExceptionMonitor', onError);
+  if (moment === 'before') controller.abort();
+
+  const options = buildHttpOptions({ signal: controller.signal });
+  const result = await createHttpClient({ env: {} }).send('POST', server.origin, '{}', options);
+  await new Promise((resolve) => setImmediate(resolve));
+  process.off('uncaughtExceptionMonitor', onError);
+
+  expect(result).toEqual({ kind: 'unreachable', message: `${server.origin}: the request was cancelled` });
+  expect(uncaughtErrors).toEqual([]);
+});
+
 describe('a GET request', () => {
   test('a GET sends its headers, and returns the status and body', async () => {
     const server = await startServerWithCleanup((_request, response) => response.writeHead(418).end('tea'));

@@ -125,7 +125,13 @@ const parseUrlWithCredentials = (
 
 type HttpAnswer = HttpResult & { readonly kind: 'answer' };
 
-const sendRequestOnce = async (url: URL, request: RequestInit): Promise<HttpAnswer | Error> => {
+const sendRequestOnce = async (
+  url: URL,
+  request: RequestInit & { signal: AbortSignal },
+): Promise<HttpAnswer | Error> => {
+  // If the signal is already aborted, node-fetch destroys the request's body with an error that nothing listens to,
+  // which would end the process (`abort` in node-fetch 3.3.2, src/index.js).
+  request.signal.throwIfAborted();
   try {
     const response = await fetch(url.href, { ...request, redirect: 'manual' });
     const { status } = response;
