@@ -161,7 +161,8 @@ export const runWithUserTraffic = async <Value>(
   const pace = { startDelayMs: (scenario.startSeconds ?? 10) * 1000, stopDelayMs: 5_000, nodes: scenario.nodes ?? 1 };
   const scrapeMs = scenario.scrapeSeconds === undefined ? getScrapeIntervalMs(seed) : scenario.scrapeSeconds * 1000;
   const replicas = { mode: 'at-random', skewMs: Math.ceil(createRandomStream(seed + 1)() * scrapeMs) } as const;
-  const prometheus = { scrapeIntervalMs: NEVER_MS, ...(scenario.hasTwoPrometheusReplicas && { replicas }) };
+  const hasReplicas = scenario.hasTwoPrometheusReplicas || scenario.prometheus?.store === 'thanos';
+  const prometheus = { scrapeIntervalMs: NEVER_MS, ...scenario.prometheus, ...(hasReplicas && { replicas }) };
   const sandbox = await startSandbox({ ...options, pace, prometheus });
   sandbox.recorder.scrapeIntervalMs = scrapeMs;
   sandbox.cluster.apply(deployed.objects);

@@ -1,5 +1,6 @@
 import type { RbacRule } from '../cluster/access.ts';
 import type { ExposedSample } from '../counters.ts';
+import type { PrometheusOptions } from '../prometheus/index.ts';
 import type { Sessions } from './sessions.ts';
 
 export interface Route {
@@ -124,6 +125,8 @@ export interface Scenario {
   readonly scrapeSeconds?: number;
   /** True if two Prometheus replicas scrape the app at different moments, and either may answer a query. */
   readonly hasTwoPrometheusReplicas?: boolean;
+  /** What answers the queries, if that is not a plain Prometheus. */
+  readonly prometheus?: Pick<PrometheusOptions, 'store' | 'needsExactNames'>;
   /** How long the app has had users before the release. By default, that is longer than the action reads back. */
   readonly historyMs?: number;
   /** Gives the route a cookie of its own, which has pinned every session to stable before the rollout. */

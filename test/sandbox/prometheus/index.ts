@@ -9,6 +9,7 @@ import type { PrometheusReplica, ReplicaOptions } from './replicas.ts';
 import { createPrometheusReplicas, createReplicaSelector, recordScrapeRound } from './replicas.ts';
 import type { SeriesStore } from './samples.ts';
 import { getCachedSeriesKey } from './samples.ts';
+import { type StoreKind, viewThroughRemoteWrite, viewThroughThanos } from './stores.ts';
 import type { PromqlValue } from './values.ts';
 import { ExecutionError, ParseError } from './values.ts';
 
@@ -43,6 +44,10 @@ export interface PrometheusOptions {
   readonly authorization?: string;
   /** Runs two Prometheus replicas behind the same address. If unset, there is one. */
   readonly replicas?: ReplicaOptions;
+  /** The store that answers the queries instead of Prometheus. `thanos` needs `replicas`, and ignores their mode. */
+  readonly store?: StoreKind | undefined;
+  /** Refuses a pattern for `__name__`, as Google's managed Prometheus does. */
+  readonly needsExactNames?: boolean | undefined;
   /** Relabelling rules that are applied to the pods' metric names and labels. */
   readonly relabel?: readonly RelabelRule[];
 }
@@ -66,7 +71,8 @@ export interface MockPrometheus {
 interface ServerState {
   readonly replicas: readonly [PrometheusReplica, ...PrometheusReplica[]];
   /** Returns the samples against which the next query is evaluated. */
-  readonly samples: () => SeriesStore;
+  readonly samples: (query: string, atMs: number) => SeriesStore;
+  readonly needsExactNames: boolean;
   readonly faults: PrometheusFault[];
   readonly requests: MetricsRequest[];
   readonly extra: Map<string, ExposedSample>;
@@ -125,6 +131,15 @@ const parseTimeParameter = (parameter: string | null): number => {
   return /^[\d.]+$/.test(parameter) ? Number(parameter) * 1000 : Date.parse(parameter);
 };
 
+/** https://github.com/GoogleCloudPlatform/prometheus-engine/issues/1601 */
+const NAME_PATTERN_ERROR =
+  'substitute queries failed: convert vector selector failed: =~ is an unsupported matchtype for the __name__ label: invalid argument';
+
+const handleMetricNames = ({ replicas }: ServerState, response: ServerResponse): ServerResponse => {
+  const names = [...replicas[0].samples.values()].map(({ labels }) => labels['__name__']);
+  return sendJson(response, 200, { status: 'success', data: [...new Set(names)].sort() });
+};
+
 const handleInstantQuery = (
   state: ServerState,
   parameters: URLSearchParams,
@@ -139,7 +154,9 @@ const handleInstantQuery = (
       `invalid parameter "time": Invalid time value for 'time': cannot parse "${parameters.get('time')}" to a valid timestamp`,
     );
   try {
-    const value = evaluatePromql(parameters.get('query') ?? '', state.samples(), atMs);
+    const query = parameters.get('query') ?? '';
+    if (state.needsExactNames && /\b__name__\s*=~/.test(query)) throw new ParseError(NAME_PATTERN_ERROR);
+    const value = evaluatePromql(query, state.samples(query, atMs), atMs);
     return sendJson(response, 200, { status: 'success', data: toQueryResultData(value, atMs) });
   } catch (error) {
     if (error instanceof ParseError)
@@ -202,9 +219,11 @@ const servePrometheusRequest = async (
     return sendText(response, 401, 'Unauthorized\n', { 'www-authenticate': 'Basic' });
   if (url.pathname === '/-/ready') return sendText(response, 200, 'Prometheus Server is Ready.\n');
   if (url.pathname === '/-/healthy') return sendText(response, 200, 'Prometheus Server is Healthy.\n');
-  if (url.pathname !== '/api/v1/query') return sendText(response, 404, '404 page not found\n');
+  const listsNames = url.pathname === '/api/v1/label/__name__/values';
+  if (url.pathname !== '/api/v1/query' && !listsNames) return sendText(response, 404, '404 page not found\n');
   const fault = takeMatchingFault(state, query);
-  return fault === null ? handleInstantQuery(state, parameters, response) : sendFaultResponse(fault, response);
+  if (fault !== null) return sendFaultResponse(fault, response);
+  return listsNames ? handleMetricNames(state, response) : handleInstantQuery(state, parameters, response);
 };
 
 const listenOnLoopback = async (server: Server): Promise<string> => {
@@ -227,11 +246,17 @@ const startScrapes = (state: ServerState, targets: ScrapeSource, intervalMs: num
   return timers;
 };
 
-const createServerState = ({ replicas: replicaOptions, authorization }: PrometheusOptions): ServerState => {
+const createServerState = (options: PrometheusOptions): ServerState => {
+  const { replicas: replicaOptions, authorization, store, needsExactNames = false } = options;
   const replicas = createPrometheusReplicas(replicaOptions);
-  const samples = createReplicaSelector(replicas, replicaOptions);
+  const selectReplica = createReplicaSelector(replicas, replicaOptions);
+  const samplesByReplica = replicas.map((replica) => replica.samples);
+  const samples: ServerState['samples'] = (query, atMs) => {
+    if (store === 'thanos') return viewThroughThanos(samplesByReplica, query, atMs);
+    return store === 'remote-write' ? viewThroughRemoteWrite(selectReplica(), Date.now()) : selectReplica();
+  };
   const empty = { faults: [], requests: [], extra: new Map<string, ExposedSample>(), control: { paused: false } };
-  return { ...empty, replicas, samples, authorization: authorization ?? null };
+  return { ...empty, replicas, samples, needsExactNames, authorization: authorization ?? null };
 };
 
 /** Starts a mock Prometheus on 127.0.0.1, which scrapes the targets and serves the HTTP query API. */
