@@ -155,7 +155,8 @@ const handleInstantQuery = (
     );
   try {
     const query = parameters.get('query') ?? '';
-    if (state.needsExactNames && /\b__name__\s*=~/.test(query)) throw new ParseError(NAME_PATTERN_ERROR);
+    if (state.needsExactNames && /\b__name__\s*=~/.test(query))
+      return sendQueryError(response, 400, 'bad_data', `invalid parameter "query": ${NAME_PATTERN_ERROR}`);
     const value = evaluatePromql(query, state.samples(query, atMs), atMs);
     return sendJson(response, 200, { status: 'success', data: toQueryResultData(value, atMs) });
   } catch (error) {
