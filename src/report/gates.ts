@@ -15,9 +15,7 @@ const FLAW_TEXTS = { 'cannot-fail': 'cannot fail', 'reads-only-stable': 'reads o
 const findGateWeakness = (spec: MetricSpec, measuredState: MetricState | undefined): string | null => {
   const flaw = findQueryGate(spec)?.flaw;
   if (flaw !== undefined) return FLAW_TEXTS[flaw.kind];
-  const scope = measuredState && getQueryScope(spec, measuredState);
-  if (scope === 'without-canary') return 'does not read the canary';
-  return scope === 'unknown' ? 'is the same for both versions' : null;
+  return measuredState && getQueryScope(spec, measuredState) === 'without-canary' ? 'does not read the canary' : null;
 };
 
 /** Failed measurements that were tolerated can add up to a release that is beyond its threshold. */

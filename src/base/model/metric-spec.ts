@@ -119,9 +119,11 @@ const measuredMetricSchema = commonMetricSchema.extend({
   ...queryGateSchema.shape,
   /** True if the same query runs for both versions, so that its value is not the canary's. */
   isSameForBothVersions: flagSchema,
+  /** True if such a query reads a value that belongs to neither version, such as an alert or a queue's lag. */
+  isSharedValue: flagSchema,
   /**
    * PromQL that shows whether such a query reads the canary. It returns 1 if it does, 0 if the canary has series that
-   * only `replacement` reads, and otherwise nothing.
+   * only the corrected query reads, and otherwise nothing.
    */
   scopeQuery: querySchema.exactOptional(),
   /** True if such a query reads no other service's pods. `replacement` can then compute a service-wide value too. */

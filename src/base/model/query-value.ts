@@ -84,7 +84,7 @@ export const formatQueryValue = ({ unit, valueUnit }: Pick<QueryGate, 'unit' | '
 /**
  * Whose value a metric reports. Only with `per-version` may a value be labelled as the canary's. The other scopes have
  * one value, which is recorded as stable's.
- * - `service-wide`: the query reads the canary's series among others.
+ * - `service-wide`: the query reads the canary's series among others, or a value that both versions share.
  * - `without-canary`: none of its series has been the canary's so far.
  * - `unknown`: its provider does not show the series behind a value.
  */
@@ -97,7 +97,7 @@ export const getQueryScope = (
   if (spec?.kind !== 'measured') return spec?.gate?.isServiceWide ? 'service-wide' : 'per-version';
   if (!spec.isSameForBothVersions) return 'per-version';
   if (spec.provider !== undefined || spec.metricEndpoint !== undefined) return 'unknown';
-  return state?.readsCanary ? 'service-wide' : 'without-canary';
+  return state?.readsCanary || spec.isSharedValue ? 'service-wide' : 'without-canary';
 };
 
 /** Says what is wrong with a gate as it is written, and what to write instead. Returns null if it has no flaw. */
@@ -108,7 +108,9 @@ export const describeQueryFlaw = (spec: MetricSpec): (Advice & { readonly messag
   const effect =
     spec.kind === 'measured' ? 'it cannot stop a bad version' : 'canary and stable are compared on its counters';
   const message = `Metric "${spec.name}" ${state}, so ${effect}.`;
-  if (flaw.correction === null) return { message, advice: 'Give it a threshold that a bad canary would break.' };
+  if (flaw.correction === null && flaw.kind === 'reads-only-stable')
+    return { message, advice: 'Select by `{{pods}}`.' };
+  if (flaw.correction === null) return { message, advice: 'Give it a `min` or `max` that a bad canary would break.' };
   return { message, advice: 'Write it like this:', snippet: toYamlSnippet(flaw.correction) };
 };
 

@@ -96,8 +96,13 @@ export const roundOffFloatError = (value: number): number => Number(value.toPrec
 
 /** Returns the constant factor applied to a `histogram_quantile`, or null if the query is not a scaled quantile. */
 export const findQuantileScaleFactor = (query: string): number | null => {
-  const expression = parsePromql(query);
-  if (expression === null) return null;
-  const { offset, factor, operand } = toUnguardedLinearForm(expression);
-  return offset === 0 && factor > 0 && isFunctionCall(operand, 'histogram_quantile') ? factor : null;
+  const findFactor = (expression: Expression | null = null): number | null => {
+    if (expression === null) return null;
+    const { offset, factor, operand } = toUnguardedLinearForm(expression);
+    if (offset !== 0 || !(factor > 0)) return null;
+    if (isFunctionCall(operand, 'histogram_quantile')) return factor;
+    const inner = isFunctionCall(operand, 'min', 'max', 'avg', 'topk') ? findFactor(operand.args.at(-1)) : null;
+    return inner && factor * inner;
+  };
+  return findFactor(parsePromql(query));
 };

@@ -15,7 +15,13 @@ import {
   type SyntaxNode,
 } from './tree.ts';
 
-export interface SelectorExpression extends SelectorText {
+/** The start and end offsets of an expression in the query text. */
+export interface SourceSpan {
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface SelectorExpression extends SelectorText, SourceSpan {
   readonly kind: 'selector';
   readonly matchers: readonly LabelMatcher[];
 }
@@ -49,7 +55,7 @@ export type Expression = { readonly args: readonly Expression[] } & (
   /** An `offset` or `@` modifier. `ms` is set only for an offset that is a plain duration. */
   | { readonly kind: 'shift'; readonly ms: Ms | null; readonly text: string }
   /** A call of a PromQL function or aggregation. */
-  | { readonly kind: 'call'; readonly name: string; readonly grouping: Grouping | null }
+  | ({ readonly kind: 'call'; readonly name: string; readonly grouping: Grouping | null } & SourceSpan)
   | { readonly kind: 'binary'; readonly operator: string; readonly isBool: boolean; readonly grouping: Grouping | null }
 );
 
@@ -82,6 +88,9 @@ export const isFunctionCall = (expression: Expression | undefined, ...names: rea
 
 export const isBinaryOperation = (expression: Expression | undefined, ...operators: readonly string[]): boolean =>
   expression?.kind === 'binary' && operators.includes(expression.operator);
+
+export const keepsLabel = ({ labels, isExcluding }: Grouping, label: string): boolean =>
+  labels.includes(label) !== isExcluding;
 
 export const COMPARISON_OPERATORS: readonly string[] = ['>', '>=', '<', '<=', '==', '!='];
 
@@ -121,7 +130,8 @@ const syntaxNodeToExpression = (node: SyntaxNode | undefined, query: string, dep
     case 'AggregateExpr': {
       const grouping = parseGroupingClause(node.getChild('AggregateModifier'), query);
       const args = listChildSyntaxNodes(node.getChild('FunctionCallBody')).map(convertChild);
-      return { kind: 'call', name: getSyntaxNodeSourceText(first, query).toLowerCase(), grouping, args };
+      const name = getSyntaxNodeSourceText(first, query).toLowerCase();
+      return { kind: 'call', name, grouping, args, from: node.from, to: node.to };
     }
     default:
       return wrapInRangeOrOffset(convertChild(first), node, query);
@@ -191,7 +201,8 @@ const parseGroupingClause = (clause: SyntaxNode | null, query: string): Grouping
 
 const buildSelectorExpression = (node: SyntaxNode, query: string): SelectorExpression => {
   const { selector, terms, naming } = parseSelectorNode(node, query);
-  return { kind: 'selector', ...selector, matchers: terms.filter((term) => term !== naming).map(compileLabelMatcher) };
+  const matchers = terms.filter((term) => term !== naming).map(compileLabelMatcher);
+  return { kind: 'selector', ...selector, matchers, from: node.from, to: node.to };
 };
 
 /** Rewrites the label matchers of each selector in a query. A selector whose matchers stay keeps its text. */

@@ -6,6 +6,8 @@ import {
   hasVersionPlaceholder,
   isBinaryOperation,
   isFunctionCall,
+  keepsLabel,
+  listSubexpressions,
   parsePromql,
 } from './expression.ts';
 import {
@@ -17,6 +19,7 @@ import {
 } from './matcher.ts';
 import { COUNTER_FUNCTIONS } from './ranges.ts';
 import { classifyStatusMatcher, isStatusLabel, selectsOnlyErrors } from './statuses.ts';
+import { sumUnsummedRatios } from './unsummed-ratios.ts';
 
 export interface RecognisedQuery {
   readonly formula: QueryFormula;
@@ -55,7 +58,7 @@ const parseSummedRate = (sum: Expression): SummedRate | null => {
     matchers: selector.matchers,
     rangeMs: range.duration === 'window' ? null : range.duration,
     isPerSecond: !isFunctionCall(rate, 'increase'),
-    keepsLabel: (label) => grouping !== null && grouping.labels.includes(label) !== grouping.isExcluding,
+    keepsLabel: (label) => grouping !== null && keepsLabel(grouping, label),
   };
 };
 
@@ -197,14 +200,33 @@ const recogniseQuantile = ({ offset, factor, operand }: LinearForm): RecognisedQ
   };
 };
 
+/** Looks through a function that leaves a ratio as it is: an aggregation of its one series, or a clamp beyond its range. */
+const recogniseWrappedRatio = ({ offset, factor, operand }: LinearForm): RecognisedQuery | null => {
+  if (!isFunctionCall(operand, 'min', 'max', 'avg', 'sum', 'clamp', 'clamp_max')) return null;
+  if (listSubexpressions(operand).some((part) => part.kind === 'call' && part.grouping !== null)) return null;
+  const [argument, ...limits] = operand.args;
+  const inner = argument === undefined ? null : recogniseExpression(argument);
+  if (inner === null || !inner.formula.statistic.endsWith('-ratio')) return null;
+  const { formula } = inner;
+  const [highest = Infinity, lowest = -Infinity] = limits.map(evaluateConstantExpression).toReversed();
+  const isInRange = (value: number): boolean => value >= (lowest ?? Infinity) && value <= (highest ?? -Infinity);
+  if (![formula.offset, formula.offset + formula.factor].every(isInRange)) return null;
+  return {
+    ...inner,
+    formula: { ...formula, offset: offset + factor * formula.offset, factor: factor * formula.factor },
+  };
+};
+
+const recogniseExpression = (expression: Expression): RecognisedQuery | null => {
+  const form = toUnguardedLinearForm(expression);
+  if (isFunctionCall(form.operand, 'histogram_quantile')) return recogniseQuantile(form);
+  return isBinaryOperation(form.operand, '/') ? recogniseDivision(form) : recogniseWrappedRatio(form);
+};
+
 /** Returns the counters behind a query and the formula of its value, or null if the query has any other shape. */
 export const recogniseQuery = (query: string): RecognisedQuery | null => {
-  const expression = parsePromql(query);
-  if (expression === null) return null;
-  const form = toUnguardedLinearForm(expression);
-  let recognised: RecognisedQuery | null = null;
-  if (isFunctionCall(form.operand, 'histogram_quantile')) recognised = recogniseQuantile(form);
-  if (isBinaryOperation(form.operand, '/')) recognised = recogniseDivision(form);
+  const expression = parsePromql(sumUnsummedRatios(query));
+  const recognised = expression && recogniseExpression(expression);
   return recognised !== null && Number.isFinite(recognised.formula.offset + recognised.formula.factor)
     ? recognised
     : null;

@@ -56,11 +56,9 @@ export const applyQuerySanityChecks = (
     reporter.reportIneffectiveGate(rule, locateKey(key), message);
   const warnings = new Map(problems.filter((problem) => !isError(problem)).map(({ rule, message }) => [message, rule]));
   for (const [message, rule] of warnings) warn(rule, `: ${message}`);
-  // A query that reads the same data for canary and stable only causes a warning. Direct scraping of pods separates the
-  // versions anyway, and other metrics may cover the canary.
-  // Pre-flight turns the canary's name in a `query` into a placeholder.
-  const namesCanary = metric.kind === 'measured' && metric.query.includes('-canary');
-  if (!namesCanary && !Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder))
+  // Counters that are the same for both versions only cause a warning, because direct scraping of pods separates the
+  // versions anyway. Such a `query` may be a gate on a shared value, which only pre-flight can tell.
+  if (metric.kind !== 'measured' && !Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder))
     warn(
       'query-same-for-both-versions',
       ' reads the same data for canary and stable. Select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`',

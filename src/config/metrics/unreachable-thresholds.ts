@@ -3,15 +3,15 @@
 import { hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../base/model/metric-spec.ts';
 import { IMPLAUSIBLE_LATENCY_SECONDS } from '../../base/model/query-gate.ts';
 import { evaluateConstantExpression, roundOffFloatError } from '../../base/promql/arithmetic.ts';
-import { type Expression, isBinaryOperation, isFunctionCall, parsePromql } from '../../base/promql/expression.ts';
-import { findUnitByName } from '../hints/numbers.ts';
-import { quoteUserValue } from '../text/words.ts';
 import {
   type CounterRatio,
   getOutcomeThatRaisesRatio,
   getRatioOrPercentScale,
   parseCounterRatio,
-} from './counter-ratios.ts';
+} from '../../base/promql/counter-ratios.ts';
+import { type Expression, isBinaryOperation, isFunctionCall, parsePromql } from '../../base/promql/expression.ts';
+import { findUnitByName } from '../hints/numbers.ts';
+import { quoteUserValue } from '../text/words.ts';
 import { inferQueryScale } from './query-scale.ts';
 
 type ThresholdedQuery = Pick<
@@ -45,8 +45,11 @@ export const findUnreachableThreshold = (metric: ThresholdedQuery): UnreachableT
 };
 
 const checkRatioThresholds = (metric: ThresholdedQuery, ratio: CounterRatio): UnreachableThreshold | null => {
-  const selfDivision = checkQueryDividesValueByItself(metric, ratio);
-  if (selfDivision !== null) return selfDivision;
+  if (ratio.isConstant) {
+    const message =
+      'The query divides a value by itself, so its result is constant. Filter only the numerator by status, such as `code!~"5.."`';
+    return { key: metric.min === null ? 'max' : 'min', message, isCertain: true };
+  }
   const fullScale = getRatioOrPercentScale(ratio);
   if (fullScale === null) return checkThresholdAgainstValueRange(metric, ratio);
   if (fullScale === 1)
@@ -56,18 +59,6 @@ const checkRatioThresholds = (metric: ThresholdedQuery, ratio: CounterRatio): Un
     checkSwappedMinAndMax(metric, ratio, fullScale) ??
     checkRatioThresholdOnPercentQuery(metric, ratio)
   );
-};
-
-const checkQueryDividesValueByItself = (
-  { min }: ThresholdedQuery,
-  { isConstant, groupedFilterLabel }: CounterRatio,
-): UnreachableThreshold | null => {
-  if (!isConstant && groupedFilterLabel === null) return null;
-  let advice = 'Filter only the numerator by status, such as `code!~"5.."`';
-  if (groupedFilterLabel !== null) advice = `Remove ${quoteUserValue(groupedFilterLabel)} from both \`by (…)\` clauses`;
-  if (groupedFilterLabel === 'le') advice += ", and divide by the histogram's `_count`";
-  const message = `The query divides a value by itself, so its result is constant. ${advice}`;
-  return { key: min === null ? 'max' : 'min', message, isCertain: true };
 };
 
 const checkSwappedMinAndMax = (

@@ -73,6 +73,12 @@ const parseSeriesQuantifier = (condition: string, isFailureCondition: boolean): 
   return { series: (quantifier === 'all') === isFailureCondition ? 'any' : 'all' };
 };
 
+/** True for a condition that succeeds only if the query returns no series, as for `ALERTS`. */
+export const requiresEmptyResult = (condition: string, isFailureCondition: boolean): boolean =>
+  (isFailureCondition ? /^len\(result\)(?:>0|!=0|>=1)$/ : /^len\(result\)(?:==0|<1|<=0)$/).test(
+    normalizeArgoMetricCondition(condition),
+  );
+
 /** Parses a success or failure condition into the range in which a measurement succeeds. */
 export const parseArgoCondition = (condition: string, isFailureCondition: boolean): Result<MetricCondition, string> => {
   const text = normalizeArgoMetricCondition(condition);

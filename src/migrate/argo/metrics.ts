@@ -18,7 +18,7 @@ import {
   buildMetricTimingConfig,
   doesAnalysisStartAfterFirstWeight,
 } from './analysis-timing.ts';
-import { type MetricCondition, parseArgoCondition } from './condition.ts';
+import { type MetricCondition, parseArgoCondition, requiresEmptyResult } from './condition.ts';
 import { convertArgoWebMetric } from './web-metric.ts';
 
 // The metric fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
@@ -148,7 +148,10 @@ const convertMetricByProvider = (
 ): MetricConversion => {
   const { metric, substituteArguments, isDryRun } = argoMetric;
   const type = provider.key;
-  const condition = mergeMetricConditions(argoMetric);
+  const conditionField = getSuccessOrFailureConditionField(metric);
+  const countsSeries =
+    type === 'prometheus' && requiresEmptyResult(conditionField.text(), conditionField.key === 'failureCondition');
+  const condition = countsSeries ? parseArgoCondition('result <= 0', false) : mergeMetricConditions(argoMetric);
   if (type === 'web') return convertArgoWebMetric(argoMetric, condition, conversionContext);
   const unsupportedReason = type === 'prometheus' ? null : explainUnsupportedProvider(type);
   if (unsupportedReason !== null) return problem(unsupportedReason);
@@ -161,7 +164,7 @@ const convertMetricByProvider = (
     ...condition.value,
     name: metric.text('name'),
     queryField,
-    query: query.value,
+    query: countsSeries ? `count(${query.value}\n) or vector(0)` : query.value,
     timingConfig: buildMetricTimingConfig(argoMetric),
     isDryRun,
     appliesAfterFirstWeight: doesAnalysisStartAfterFirstWeight(argoMetric.analysis),

@@ -1,6 +1,10 @@
+import { hasVectorFallback } from '../../base/promql/scrape-targets.ts';
+import { listQuerySelectors } from '../../base/promql/selectors.ts';
+import { sumUnsummedRatios } from '../../base/promql/unsummed-ratios.ts';
+import { isAlwaysWithin } from '../../base/promql/value-range.ts';
 import { problem } from '../../base/util/units.ts';
 import { formatBacktickList } from '../../config/text/words.ts';
-import { type ConfigValues, Row } from '../row.ts';
+import { Row } from '../row.ts';
 import { convertRatioToErrorCounters } from './error-ratio.ts';
 import {
   isRangeSensitiveQuery,
@@ -16,7 +20,9 @@ import {
   type MetricConversion,
   type MetricConversionContext,
   NARROWED_TO_CANARY_NOTE,
+  SHARED_VALUE_NOTE,
   type ThresholdMetric,
+  type ThresholdRange,
   validateConvertedMetric,
 } from './threshold-metric.ts';
 import {
@@ -35,14 +41,16 @@ const NEAR_ZERO_THRESHOLD = 1e-9;
 const MINIMUM_ON_TOTAL_REASON =
   'it has a minimum on a total, which the canary cannot reach at its first weight. Use a ratio, or add the `query` with a `min` that suits the first weight';
 
+type LimitedQuery = ThresholdRange & { readonly query: string };
+
 /**
  * Wraps a query that returns several series in `min()` or `max()`, because a `query` metric must return one number. A
  * lower and an upper threshold need different functions, so each becomes a separate metric.
  */
-const aggregateToSingleSeries = (query: string, { limits, series }: ThresholdMetric): readonly ConfigValues[] => {
+const aggregateToSingleSeries = (query: string, { limits, series }: ThresholdMetric): readonly LimitedQuery[] => {
   const { min, max } = limits;
   const [maxAggregator, minAggregator] = series === 'any' ? ['min', 'max'] : ['max', 'min'];
-  const metrics: ConfigValues[] = [];
+  const metrics: LimitedQuery[] = [];
   if (min !== undefined) metrics.push({ query: `${minAggregator}(${query})`, min });
   if (max !== undefined) metrics.push({ query: `${maxAggregator}(${query})`, max });
   return metrics;
@@ -50,6 +58,12 @@ const aggregateToSingleSeries = (query: string, { limits, series }: ThresholdMet
 
 const restoreOriginalQueryRange = (query: string, range: string | undefined): string =>
   range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
+
+/** `ALERTS` has no series while no alert is active, which would count as missing data. */
+const withZeroForNoAlerts = (query: string): string => {
+  const [first, ...others] = new Set(listQuerySelectors(query).map(({ metric }) => metric));
+  return first === 'ALERTS' && others.length === 0 && !hasVectorFallback(query) ? `${query} or vector(0)` : query;
+};
 
 const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): Row => {
   const { name, queryField, limits, timingConfig, queryWindow, series } = metric;
@@ -59,6 +73,7 @@ const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): Row
     name,
     language: 'promql',
     ...keys,
+    query: withZeroForNoAlerts(keys.query),
     ...timingConfig,
     ...buildDryRunConfig(metric),
   }));
@@ -119,8 +134,10 @@ export const convertPrometheusMetric = (
   if (ratioRow !== null) return validateConvertedMetric([ratioRow], conversionContext);
   const rewrittenQuery = rewriteQueryWithVersionPlaceholders(metric.query, conversionContext.names);
   if (!rewrittenQuery.ok) return rewrittenQuery;
-  const { query, replacedLabels, includedStable } = rewrittenQuery.value;
+  const { replacedLabels, includedStable, isShared } = rewrittenQuery.value;
+  const query = sumUnsummedRatios(rewrittenQuery.value.query);
   if (
+    !isShared &&
     (includedStable || appliesAfterFirstWeight === true) &&
     (limits.min ?? 0) > NEAR_ZERO_THRESHOLD &&
     isTrafficDependentTotal(query)
@@ -130,7 +147,7 @@ export const convertPrometheusMetric = (
     return problem('it passes if any series is within a range. Rewrite the query to return one value');
 
   const rows: Row[] = [];
-  const counterConfig = convertRatioToErrorCounters(query, limits);
+  const counterConfig = isShared ? null : convertRatioToErrorCounters(query, limits);
   if (counterConfig === null) {
     rows.push(convertToQueryMetric(query, metric));
   } else {
@@ -142,6 +159,13 @@ export const convertPrometheusMetric = (
     const text = `The query now selects each version by pod or workload instead of ${formatBacktickList(replacedLabels)}. The plan checks that your series have that label.`;
     rows.push(Row.changed(queryField, text));
   }
-  if (includedStable) rows.push(Row.changed(queryField, NARROWED_TO_CANARY_NOTE));
-  return validateConvertedMetric(rows, conversionContext);
+  if (query !== rewrittenQuery.value.query)
+    rows.push(Row.changed(queryField, 'The ratio divided series by series. Both sides are now summed.'));
+  if (includedStable) rows.push(Row.changed(queryField, isShared ? SHARED_VALUE_NOTE : NARROWED_TO_CANARY_NOTE));
+  const conversion = validateConvertedMetric(rows, conversionContext);
+  if (conversion.ok && !metric.isDryRun && isAlwaysWithin(query, limits.min ?? null, limits.max ?? null))
+    return problem(
+      'no value of its query can cross its threshold. Add it with a threshold that a bad canary would break',
+    );
+  return conversion;
 };

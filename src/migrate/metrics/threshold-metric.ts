@@ -64,6 +64,9 @@ export const validateConvertedMetric = (
 export const NARROWED_TO_CANARY_NOTE =
   "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
 
+export const SHARED_VALUE_NOTE =
+  'The query selects no version, so its threshold applies to one value for the whole service. A problem that the canary did not cause also rolls the release back. If the app exports these series, select by `{{pods}}` to measure the canary alone.';
+
 export const buildSkippedMetricRow = (field: SourceField, name: string, why: string): Row =>
   Row.manual(field, `The metric \`${name}\` is not converted, because ${why}.`);
 

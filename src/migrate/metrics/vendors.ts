@@ -10,15 +10,17 @@ import {
   type MetricConversion,
   type MetricConversionContext,
   NARROWED_TO_CANARY_NOTE,
+  SHARED_VALUE_NOTE,
   type ThresholdMetric,
   validateConvertedMetric,
 } from './threshold-metric.ts';
 import {
   CANARY_HASH_PLACEHOLDER,
   type CanaryIdentifiers,
-  NO_VERSION_LABEL_REASON,
+  mentionsCanary,
   READS_STABLE_REASON,
   STABLE_HASH_PLACEHOLDER,
+  UNKNOWN_CANARY_LABEL_REASON,
 } from './version-selectors.ts';
 
 /** The metrics provider that a Flagger or Argo Rollouts metric queries. */
@@ -143,8 +145,11 @@ export const convertVendorMetric = (
   );
   if (query.includes(STABLE_HASH_PLACEHOLDER) || query.includes('-primary') || services.size > 1)
     return problem(READS_STABLE_REASON);
-  if (!hasPerVersionPlaceholder(query) || query.includes(CANARY_HASH_PLACEHOLDER))
-    return problem(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
+  const isShared = !hasPerVersionPlaceholder(query);
+  if (isShared ? mentionsCanary(query, conversionContext.names) : query.includes(CANARY_HASH_PLACEHOLDER))
+    return problem(
+      `${UNKNOWN_CANARY_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``,
+    );
   const { every: _, ...timingConfig } = metric.timingConfig;
   const metrics = [{ name: metric.name, query, ...metric.limits, ...timingConfig, ...buildDryRunConfig(metric) }];
   const addedInputs = { store, ...vendor.convertInputs(provider) };
@@ -159,7 +164,8 @@ export const convertVendorMetric = (
   );
   const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
   const rows: Row[] = [{ ...Row.changed(metric.queryField, text, { metrics }), addedInputs }];
-  if (includedStable) rows.push(Row.changed(metric.queryField, NARROWED_TO_CANARY_NOTE));
+  if (isShared || includedStable)
+    rows.push(Row.changed(metric.queryField, isShared ? SHARED_VALUE_NOTE : NARROWED_TO_CANARY_NOTE));
   if (secrets.length > 0) {
     const secretsNote = `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`;
     rows.push(Row.remark(Row.manual(provider.field, secretsNote)));

@@ -179,11 +179,16 @@ export interface VersionNeutralQuery {
   readonly replacedLabels: readonly string[];
   /** True if the original query measured stable or both versions together, instead of only the canary. */
   readonly includedStable: boolean;
+  /** True if the query selects no version, so that it is kept as it is. */
+  readonly isShared: boolean;
 }
 
-export const NO_VERSION_LABEL_REASON =
-  'its query has no known label that distinguishes canary from stable, so it might measure both together';
-const NO_VERSION_SELECTOR_PROBLEM = `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`;
+export const UNKNOWN_CANARY_LABEL_REASON = 'its query selects the canary by a label that cannot be converted';
+
+/** True if a text has a name or label that only the controller's canary had. The app's own name may contain the word. */
+export const mentionsCanary = (text: string, { deployment, canaryService }: CanaryIdentifiers): boolean =>
+  /(?<![a-z])canary(?![a-z])/i.test(deployment.includes('canary') ? text.replaceAll(deployment, '') : text) ||
+  (!!canaryService && text.includes(canaryService));
 
 export const READS_STABLE_REASON =
   'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
@@ -240,13 +245,19 @@ export const rewriteQueryWithVersionPlaceholders = (
       .map(({ label }) => label),
   );
   const includedStable = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
-  if (hasPerVersionPlaceholder(query) && !query.includes(CANARY_HASH_PLACEHOLDER))
-    return ok({ query, replacedLabels: [...replacedLabels], includedStable });
+  const isShared = !hasPerVersionPlaceholder(query);
+  const namesCanary = matchers.some(
+    (matcher) => !/namespace|alertname/.test(matcher.label) && mentionsCanary(formatSourceLabelMatcher(matcher), names),
+  );
+  if (isShared ? includedStable && !namesCanary : !query.includes(CANARY_HASH_PLACEHOLDER))
+    return ok({ query, replacedLabels: [...replacedLabels], includedStable, isShared });
   if (query.includes('nginx_ingress'))
     return problem(
-      'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`',
+      'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`, with `ceiling` for an error rate, or `bound` and `ceiling` for a latency limit',
     );
-  return problem(NO_VERSION_SELECTOR_PROBLEM);
+  return problem(
+    `${UNKNOWN_CANARY_LABEL_REASON}. If the app exports these series, select by \`pod=~"{{pods}}"\` instead`,
+  );
 };
 
 /**

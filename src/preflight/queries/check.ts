@@ -1,16 +1,29 @@
-// Checks the metrics against stable's data, and reports the `query` metrics that cannot stop a bad version.
+// Checks the metrics against stable's data, and corrects or rejects the `query` metrics that cannot stop a bad version.
 
 import type { RuleId } from '../../base/findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import {
+  createFinding,
+  type Finding,
+  type ReportFinding,
+  reportTo,
+  toYamlSnippet,
+} from '../../base/findings/finding.ts';
 import { formatMetricLocation } from '../../base/model/metric-label.ts';
 import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
-import { findQueryGate, type MetricSpec } from '../../base/model/metric-spec.ts';
+import { findQueryGate, isPromqlMetric, type MetricSpec } from '../../base/model/metric-spec.ts';
 import { describeQueryFlaw } from '../../base/model/query-value.ts';
 import type { BoundQuery } from '../../base/model/sample.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
+import { sumUnsummedRatios } from '../../base/promql/unsummed-ratios.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { planQueryMetric, type QueryContext, withCanaryNameAsPlaceholder } from './plan-queries.ts';
+import {
+  formatQueryKey,
+  isProvablyBlind,
+  planQueryMetric,
+  type QueryContext,
+  withCanaryNameAsPlaceholder,
+} from './plan-queries.ts';
 import { confirmSuspectQueries } from './suspect-queries.ts';
 
 /** These findings describe how Prometheus evaluates a query, and do not apply once its counters are read. */
@@ -24,6 +37,7 @@ const findLastBucketFinding = (findings: readonly Finding[], metric: MetricSpec)
 const adaptQueryFindings = (
   providerFindings: readonly Finding[],
   metrics: readonly MetricSpec[],
+  rejected: readonly MetricSpec[],
 ): readonly Finding[] => {
   let findings = [...providerFindings];
   for (const metric of metrics) {
@@ -35,20 +49,29 @@ const adaptQueryFindings = (
       findings = findings.filter((finding) => finding.where !== where || !EVALUATION_RULES.includes(finding.rule));
     const lastBucket = findLastBucketFinding(findings, metric);
     const text = describeQueryFlaw(metric);
-    if (lastBucket !== undefined && isRecognised) {
+    const severity = rejected.includes(metric) ? 'error' : 'warning';
+    if (lastBucket !== undefined) {
       const message = [text?.message, lastBucket.message].join(' ').trim();
-      findings[findings.indexOf(lastBucket)] = {
-        ...lastBucket,
-        ...(text?.snippet && text),
-        message,
-        severity: 'warning',
-      };
-    } else if (text !== null && lastBucket === undefined) {
+      findings[findings.indexOf(lastBucket)] = { ...lastBucket, ...(text?.snippet && text), message, severity };
+    } else if (text !== null) {
       const rule = gate.flaw?.kind === 'cannot-fail' ? 'threshold-unreachable' : 'query-selects-by-app-name';
-      findings.push(createFinding(rule, { where, ...text, severity: 'warning' }));
+      findings.push(createFinding(rule, { where, ...text, severity, ...(severity === 'error' && { allow: rule }) }));
     }
   }
   return findings;
+};
+
+const withSummedRatios = (metric: MetricSpec, report: ReportFinding): MetricSpec => {
+  if (metric.kind !== 'measured' || !isPromqlMetric(metric)) return metric;
+  const query = sumUnsummedRatios(metric.query);
+  if (query !== metric.query)
+    report('query-ratio-without-sum', {
+      where: formatMetricLocation(metric.name),
+      message: `Metric "${metric.name}" divides series by series, which gives no ratio, so both sides are summed.`,
+      advice: 'Write it like this:',
+      snippet: toYamlSnippet(formatQueryKey(query)),
+    });
+  return { ...metric, query };
 };
 
 /**
@@ -72,7 +95,9 @@ export const checkAndPlanQueries = async (
   bind: (metrics: readonly MetricSpec[], minWindowMs?: Ms) => readonly BoundQuery[],
   context: QueryContext,
 ): Promise<{ readonly metrics: readonly MetricSpec[]; readonly providerCheck: ProviderCheckResult }> => {
-  const written = await Promise.all(configuredMetrics.map((metric) => withCanaryNameAsPlaceholder(metric, context)));
+  const corrections: Finding[] = [];
+  const summed = configuredMetrics.map((metric) => withSummedRatios(metric, reportTo(corrections)));
+  const written = await Promise.all(summed.map((metric) => withCanaryNameAsPlaceholder(metric, context)));
   let check = await provider.check(bind(written), signal);
   const windowMs = Math.max(DEFAULT_WINDOW_MS, 4 * (check.scrapeIntervalMs ?? 0));
   // A rate needs two scrapes in its window, and only the first check shows how far apart they are.
@@ -82,13 +107,15 @@ export const checkAndPlanQueries = async (
     written,
     async (metric) => (await provider.sample(bind([metric], windowMs), now - SAMPLE_LOOKBACK_MS, now, signal))[0],
   );
+  const isAboveLastBucket = (metric: MetricSpec): boolean =>
+    findLastBucketFinding(check.findings, metric) !== undefined;
   let metrics = written;
   if (!check.findings.some(({ rule }) => rule === 'metrics-provider-unreachable'))
-    metrics = await Promise.all(
-      written.map((metric) =>
-        planQueryMetric(metric, findLastBucketFinding(check.findings, metric) !== undefined, context),
-      ),
-    );
+    metrics = await Promise.all(written.map((metric) => planQueryMetric(metric, isAboveLastBucket(metric), context)));
+  const rejected: MetricSpec[] = [];
+  if (spec.command !== 'rollback' && spec.analysis.mode !== 'dry-run')
+    for (const metric of metrics)
+      if (await isProvablyBlind(metric, isAboveLastBucket(metric), context)) rejected.push(metric);
 
   // With `scrape`, a check chooses where each counter is read, and so how often.
   const counterMetrics = metrics.flatMap((metric) => findCounterMetric(metric) ?? []);
@@ -99,6 +126,10 @@ export const checkAndPlanQueries = async (
   // A suspicious threshold must not block `command: rollback`, so it becomes a warning.
   const downgradeIfRollback = (finding: Finding): Finding =>
     spec.command === 'rollback' ? { ...finding, severity: 'warning' } : finding;
-  const findings = [...mistakes.map(downgradeIfRollback), ...adaptQueryFindings(check.findings, metrics)];
+  const findings = [
+    ...corrections,
+    ...mistakes.map(downgradeIfRollback),
+    ...adaptQueryFindings(check.findings, metrics, rejected),
+  ];
   return { metrics, providerCheck: { ...check, findings } };
 };

@@ -13,14 +13,16 @@ import { scaleStatistic } from '../../base/model/query-value.ts';
 import { QUERY_SIGNALS, SIGNALS } from '../../base/model/signals.ts';
 import { type RecognisedQuery, recogniseQuery } from '../../base/promql/recognise.ts';
 import { listQuerySelectors } from '../../base/promql/selectors.ts';
+import { isAlwaysWithin } from '../../base/promql/value-range.ts';
 import { EMPTY_SIGNALS } from '../metrics/preset-metrics.ts';
 import { countsIncomingRequests, countsJobs } from './counted-work.ts';
 import {
   allowCanaryLabels,
   areAllFromOwnPods,
   buildScopeQuery,
-  excludesCanaryPods,
+  classifyStableOnlySelectors,
   findStablePodLabel,
+  hasStablePodSeries,
   isSameForBothVersions,
   isSidecarMetric,
   listSelectorsWithoutErrorFilters,
@@ -101,7 +103,7 @@ const areFixedThresholdsUnreachable = (
   isAboveLastBucket: boolean,
 ): boolean => {
   const { min, max } = gate;
-  if (min === null && max === null) return true;
+  if (isAlwaysWithin(gate.query, min, max)) return true;
   if (formula?.statistic === 'failure-ratio' || formula?.statistic === 'slow-ratio')
     return [0, 1]
       .map((ratio) => scaleStatistic(formula, ratio))
@@ -112,9 +114,11 @@ const areFixedThresholdsUnreachable = (
   return (min ?? 0) <= 0 && (isAboveLastBucket || (isRequestLatency && isMeantAsMilliseconds(gate)));
 };
 
+export const formatQueryKey = (query: string): string => `query: |\n${query.trimEnd().replace(/^/gm, '  ')}`;
+
 const withFlaw = (metric: MeasuredSpec, kind: NonNullable<QueryGate['flaw']>['kind'], query: string): MeasuredSpec => {
   const hasWrongUnit = isMeantAsMilliseconds(metric);
-  const lines = ['query: |', ...query.split('\n').map((line) => `  ${line}`)];
+  const lines = [formatQueryKey(query)];
   if (hasWrongUnit) lines.push(`max: ${metric.max}ms`);
   return { ...metric, flaw: { kind, correction: hasWrongUnit || query !== metric.query ? lines.join('\n') : null } };
 };
@@ -153,7 +157,8 @@ const planSharedQuery = async (
   const series = await listQuerySeries(metric.query, context);
   const correctedQuery = metric.dryRun ? null : selectByVersion(metric.query, series, context);
   const counters = await findCounters(correctedQuery, context);
-  const readsOnlyStable = !metric.dryRun && context.canHoldWeight && excludesCanaryPods(metric.query, series, context);
+  const excludesCanary = context.canHoldWeight && classifyStableOnlySelectors(metric.query, series, context) !== 'none';
+  const readsOnlyStable = !metric.dryRun && excludesCanary;
   const flawed = withFlaw(
     metric,
     cannotFail && !readsOnlyStable ? 'cannot-fail' : 'reads-only-stable',
@@ -165,14 +170,28 @@ const planSharedQuery = async (
   const podLabel = replacement?.signals?.podLabel;
   const readsOnlyOwnPods =
     !context.hasGeneratedLoad && podLabel != null && areAllFromOwnPods(series, podLabel, context);
-  const scopeQuery = buildScopeQuery(metric.query, series, context, counters?.recognised.requests);
+  const scopeQuery = buildScopeQuery(metric.query, series, context, correctedQuery);
+  const isSharedValue = !cannotFail && !excludesCanary && !hasStablePodSeries(series, context);
   return {
     ...(readsOnlyStable || cannotFail ? flawed : metric),
     isSameForBothVersions: true,
+    ...(isSharedValue && { isSharedValue }),
     ...(scopeQuery !== '' && { scopeQuery }),
     ...(replacement !== null && { replacement }),
     ...(readsOnlyOwnPods && { readsOnlyOwnPods }),
   };
+};
+
+/** True if nothing corrects a gate's flaw, and the flaw is more than a guess from names. */
+export const isProvablyBlind = async (
+  metric: MetricSpec,
+  isAboveLastBucket: boolean,
+  context: QueryContext,
+): Promise<boolean> => {
+  if (metric.kind !== 'measured' || metric.flaw === undefined || metric.replacement !== undefined) return false;
+  const { query, min, max, flaw } = metric;
+  if (flaw.kind === 'cannot-fail') return isAboveLastBucket || isAlwaysWithin(query, min, max);
+  return classifyStableOnlySelectors(query, await listQuerySeries(query, context), context) === 'all';
 };
 
 /** Returns a metric as the rollout measures it. Each gate is judged alone, because no other one covers its subject. */
@@ -183,7 +202,14 @@ export const planQueryMetric = async (
 ): Promise<MetricSpec> => {
   if (metric.kind !== 'measured') return metric;
   const isShared = isSameForBothVersions(metric, context.target);
-  if (!isPromqlQuery(metric)) return isShared ? { ...metric, isSameForBothVersions: true } : metric;
+  if (!isPromqlQuery(metric)) {
+    if (!isShared) return metric;
+    const comparesWithItself = !metric.dryRun && (metric.min ?? metric.max) === null;
+    return {
+      ...(comparesWithItself ? withFlaw(metric, 'cannot-fail', metric.query) : metric),
+      isSameForBothVersions: true,
+    };
+  }
   const cannotFail =
     !metric.dryRun &&
     (isShared || !hasRelativeThreshold(metric)) &&

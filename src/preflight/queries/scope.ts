@@ -1,5 +1,6 @@
 // Finds out from stable's series whose requests a query reads, and rewrites it to read one version at a time.
 
+import { asBuiltInKind } from '../../base/kube/built-in.ts';
 import type { KubeObject } from '../../base/kube/objects.ts';
 import type { MeasuredSpec } from '../../base/model/metric-spec.ts';
 import { canQuerySeparateVersions, findPlaceholders } from '../../base/model/placeholders.ts';
@@ -69,21 +70,51 @@ export const findStablePodLabel = (series: readonly SeriesLabels[], { pods }: St
 
 export const isSidecarMetric = (selector: string): boolean => SIDECAR_METRIC.test(selector);
 
+/** A counter of errors may have no series yet, and then only the label's name shows that it holds pod names. */
 const matchesPodName = (matcher: LabelMatcher, { pods }: StableIdentity, series: readonly SeriesLabels[]): boolean =>
-  series.some((labels) => pods.some(({ metadata }) => metadata.name === labels.get(matcher.label)));
+  series.length === 0
+    ? /(?:^|_)pod(?:_name)?$/.test(matcher.label) && pods.some(({ metadata }) => matcher.matches(metadata.name))
+    : series.some((labels) => pods.some(({ metadata }) => metadata.name === labels.get(matcher.label)));
 
-/** True if the selector names pods in a way that leaves out the canary's, as Flagger's usual pattern does. */
-export const excludesCanaryPods = (
-  selector: string,
+/** The API server cuts a generated name to 58 characters, before it appends five more. */
+const predictCanaryPodName = (stablePod: string, { deployment, canaryDeployment, revisions }: Target): string => {
+  const name = stablePod.replace(revisions?.stable ?? deployment, canaryDeployment);
+  return name.slice(0, -5).slice(0, 58) + name.slice(-5);
+};
+
+/**
+ * Says how many of a query's selectors name stable's pods in a way that leaves out the canary's, as Flagger's usual
+ * pattern does. A query that also names the canary's pods compares the versions itself, and has `none`.
+ */
+export const classifyStableOnlySelectors = (
+  query: string,
   series: readonly SeriesLabels[],
   stable: StableIdentity,
-): boolean => {
-  const { deployment, canaryDeployment } = stable.target;
-  const canaryPods = stable.pods.map(({ metadata }) => metadata.name.replace(deployment, canaryDeployment));
-  return listExpressionSelectors(parsePromql(selector))
-    .flatMap(({ matchers }) => matchers)
-    .filter((matcher) => matchesPodName(matcher, stable, series) && findPlaceholders(matcher.value).length === 0)
-    .some(({ matches }) => !canaryPods.some(matches));
+): 'all' | 'some' | 'none' => {
+  const stablePods = stable.pods.map(({ metadata }) => metadata.name);
+  const canaryPods = stablePods.map((name) => predictCanaryPodName(name, stable.target));
+  const selectors = listExpressionSelectors(parsePromql(query));
+  const countSelectors = (
+    included: readonly string[],
+    excluded: readonly string[],
+    isPodLabel = (_: LabelMatcher) => true,
+  ) =>
+    selectors.filter(({ matchers }) =>
+      matchers
+        .filter((matcher) => isPodLabel(matcher) && findPlaceholders(matcher.value).length === 0)
+        .some(({ matches }) => included.some(matches) && !excluded.some(matches)),
+    ).length;
+  const count = countSelectors(stablePods, canaryPods, (matcher) => matchesPodName(matcher, stable, series));
+  if (count === 0 || countSelectors(canaryPods, stablePods) > 0) return 'none';
+  return count === selectors.length ? 'all' : 'some';
+};
+
+/** True if a series has the name or the address of one of stable's pods. An alert only mentions the pod. */
+export const hasStablePodSeries = (series: readonly SeriesLabels[], { pods }: StableIdentity): boolean => {
+  const names = new Set(pods.flatMap((pod) => [pod.metadata.name, asBuiltInKind('Pod', pod).status?.podIP]));
+  return series
+    .filter((labels) => !labels.get('__name__')?.startsWith('ALERTS'))
+    .some((labels) => labels.values().some((value) => names.has(value.replace(/:\d+$/, ''))));
 };
 
 /**
@@ -114,7 +145,10 @@ export const selectByVersion = (
   stable: StableIdentity,
 ): string | null => {
   const { deployment, service, canaryService } = stable.target;
-  const podLabel = findStablePodLabel(series, stable);
+  const podMatcher = listExpressionSelectors(parsePromql(query))
+    .flatMap(({ matchers }) => matchers)
+    .find((matcher) => matchesPodName(matcher, stable, series));
+  const podLabel = findStablePodLabel(series, stable) ?? podMatcher?.label ?? null;
   const byName = replaceNamesWithPlaceholders(query, deployment, canaryService === null ? null : service);
   const isSidecar = series.some((labels) => isSidecarMetric(labels.get('__name__') ?? ''));
   if (podLabel === null || isSidecar) return byName === query ? null : byName;
@@ -136,7 +170,7 @@ export const buildScopeQuery = (
   query: string,
   series: readonly SeriesLabels[],
   stable: StableIdentity,
-  replacementSelector: string | undefined,
+  correctedQuery: string | null,
 ): string => {
   const { deployment, service, canaryService } = stable.target;
   const podLabel = findStablePodLabel(series, stable) ?? 'pod';
@@ -150,7 +184,7 @@ export const buildScopeQuery = (
   for (const selector of listSelectorsWithoutErrorFilters(query))
     for (const [label, pattern] of patternsByLabel)
       parts.push(`count(${addSelectorMatchers(selector, [createLabelMatcher(label, '=~', pattern).text])}) > bool 0`);
-  if (replacementSelector !== undefined) parts.push(`0 * count(${replacementSelector})`);
+  for (const selector of listSelectorsWithoutErrorFilters(correctedQuery ?? '')) parts.push(`0 * count(${selector})`);
   return parts.join(' or ');
 };
 

@@ -7,6 +7,7 @@ import type { ResultOutput } from '../harness/shop.ts';
 
 const PODS = 'pod=~"{{pods}}"';
 const FLAGGER_PODS = 'pod=~"checkout-[0-9a-zA-Z]+(-[0-9a-zA-Z]+)"';
+const DURATION = 'http_request_duration_seconds';
 const TRAEFIK = 'traefik_service_requests_total';
 const errorRate = (selector = PODS, metric = 'http_requests_total') => ({
   name: 'errors',
@@ -205,22 +206,11 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
     });
   });
 
-  test('names `max: 500` on a latency that is not recognised', async () => {
-    const { headline } = await release([{ name: 'my gate', query: `max(${quantile().query})`, max: 500 }], {
-      routerExporter: 'traefik',
-    });
+  test('names `max: 500` on a latency that is not recognised, if only its name suggests the unit', async () => {
+    const query = `max(rate(${DURATION}_sum{${PODS}}[1m]) / rate(${DURATION}_count{${PODS}}[1m]) > 0)`;
+    const { status, headline } = await release([{ name: 'my gate', query, max: 500 }]);
 
-    expect(headline).toContain('my gate');
-  });
-
-  test('names a query that is not recognised and reads only stable, and gives the canary no value', async () => {
-    const query = `sum(rate(http_requests_total{${FLAGGER_PODS}, code=~"5.."}[1m]))`;
-    const { status, headline, steps, findings } = await release([{ name: 'my gate', query, max: 1 }]);
-
-    expect(status).toBe('promoted');
-    expect(steps[0]?.metrics).toMatchObject([{ canary: null, stable: 0 }]);
-    expect(findings.map(({ rule }) => rule)).toContain('query-selects-by-app-name');
-    expect(headline).toContain('my gate');
+    expect([status, headline]).toEqual(['promoted', expect.stringContaining('my gate')]);
   });
 
   test.each([

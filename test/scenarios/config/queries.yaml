@@ -236,7 +236,7 @@ pods-of-a-dashboard:
       - name: errors
         query: sum(rate(http_requests_total{namespace="$namespace", pod=~"$pod", code=~"5.."}[{{window}}]))
         max: 1
-  rules: [query-unexpanded-variable, query-same-for-both-versions]
+  rules: [query-unexpanded-variable]
   shows: ["{{pods}}", "{{namespace}}"]
 quantile-without-le:
   scenario: a `histogram_quantile` whose sum drops `le` is rejected, and the error suggests `by (le)`
@@ -299,19 +299,6 @@ share-against-percent:
         min: 99
   rules: [threshold-unreachable]
   shows: ["0.99"]
-share-below-a-bound-over-all-buckets:
-  scenario: a bucket divided by all buckets and grouped by `le` is rejected, because the result is always 1
-  source: https://github.com/iter8-tools/iter8/issues/127
-  with:
-    prometheus: "{{store}}"
-    metrics: |
-      - name: fast enough
-        query: |
-          sum(increase(http_request_duration_seconds_bucket{le="0.5", pod=~"{{pods}}"}[1m])) by (namespace, le)
-          / sum(increase(http_request_duration_seconds_bucket{pod=~"{{pods}}"}[1m])) by (namespace, le)
-        min: 0.95
-  rules: [threshold-unreachable]
-  shows: [_count]
 share-of-itself:
   scenario: a success rate that divides all requests by all requests is rejected, because it is always 1
   source: an AnalysisTemplate called success-rate that sums by job, in a public repository
@@ -419,7 +406,7 @@ variables-of-a-dashboard:
           /
           sum(rate(http_requests_total{kubernetes_namespace="$namespace", kubernetes_pod_name=~"$workload"}[1m]))
         min: 0.99
-  rules: [query-unexpanded-variable, query-same-for-both-versions]
+  rules: [query-unexpanded-variable]
   shows: ["{{namespace}}", "$workload"]
 variables-of-a-metric-template:
   scenario: a metric with Flagger's template `variables` is rejected, and the error marks the variable

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parseArgoCondition } from '../../../src/migrate/argo/condition.ts';
 import { toRunnerReachableUrl } from '../../../src/migrate/metrics/connection.ts';
 import { convertRatioToErrorCounters } from '../../../src/migrate/metrics/error-ratio.ts';
+import { SHARED_VALUE_NOTE } from '../../../src/migrate/metrics/threshold-metric.ts';
 import {
   CANARY_HASH_PLACEHOLDER,
   READS_STABLE_REASON,
@@ -82,8 +83,19 @@ describe('rewriteQueryWithVersionPlaceholders', () => {
     'x{service="old-web"}',
     'x{pod=~"old-web-.*"}',
     'x{container="web"}',
+    'nginx_ingress_x{ingress="web"}',
+    'ALERTS{alertname="canary_errors", namespace="canary-demo"}',
+  ])('keeps the query %s, which selects no version', (query) => {
+    expect(rewriteQueryWithVersionPlaceholders(query, names)).toMatchObject({ value: { query, isShared: true } });
+  });
+
+  test.each([
     'nginx_ingress_x{service="web-canary"}',
-  ])('refuses to guess which version the query %s selects', (original) => {
+    'nginx_ingress_x{ingress="web", canary!=""}',
+    'haproxy_x{proxy="shop_web-canary_http"}',
+    `haproxy_x{hash="${CANARY_HASH_PLACEHOLDER}"}`,
+    'x{pod!~".*-primary-.*"}',
+  ])('refuses the query %s, which selects the canary in an unknown way', (original) => {
     expect(rewriteQueryWithVersionPlaceholders(original, names).ok).toBe(false);
   });
 
@@ -209,8 +221,48 @@ test('leaves an invalid metric as a manual step, and still converts the others',
   expect(formatMigrationRows(result, 'by-hand')).toMatch(/`range`.*`rate\(…\)`/);
 });
 
+describe('a Prometheus metric', () => {
+  const migrateQuery = (query: string, condition: object) =>
+    migrateArgoMetrics({ name: 'm', ...condition, provider: { prometheus: { ...PROMETHEUS_PROVIDER, query } } });
+  const KONG_RATIO = 'sum(rate(kong_x{route="a", code!~"5.."}[1m])) / sum(rate(kong_x{route="a"}[1m]))';
+
+  test.each([
+    [KONG_RATIO, { successCondition: 'result[0] >= 0.9' }, { query: KONG_RATIO, min: 0.9 }],
+    ['sum(rate(haproxy_x{proxy="a"}[1m]))', { successCondition: 'result[0] >= 5' }, { min: 5 }],
+    [
+      'kafka_lag{group="web"}',
+      { successCondition: 'result[0] <= 9' },
+      { query: 'max(kafka_lag{group="web"})', max: 9 },
+    ],
+    ['sum(ALERTS)', { failureCondition: 'result[0] > 0' }, { query: 'sum(ALERTS) or vector(0)', max: 0 }],
+    ['ALERTS', { successCondition: 'len(result) == 0' }, { query: 'count(ALERTS) or vector(0)', max: 0 }],
+    ['ALERTS', { failureCondition: 'len(result) > 0' }, { query: 'count(ALERTS) or vector(0)', max: 0 }],
+  ])('on the shared value %s with %o keeps its threshold', (query, condition, keys) => {
+    const result = migrateQuery(query, condition);
+
+    expect(getMigratedConfig(result).metrics).toMatchObject([keys]);
+    expect(formatMigrationRows(result, 'changed')).toContain(SHARED_VALUE_NOTE);
+  });
+
+  test.each([
+    ['100 * rate(r{app="web", code!~"5.."}[1m]) / rate(r{app="web"}[1m])', 'result[0] >= 99'],
+    ['max(rate(r{app="web", code=~"5.."}[1m]) / rate(r{app="web"}[1m])) or vector(0)', 'result[0] <= 0.01'],
+  ])('with the ratio %s, which lacks `sum`, becomes counters', (query, successCondition) => {
+    expect(getMigratedConfig(migrateQuery(query, { successCondition })).metrics).toMatchObject([
+      { failures: 'r{pod=~"{{pods}}", code=~"5.."}', ceiling: '1%' },
+    ]);
+  });
+
+  test('with a threshold that no value can cross is not converted', () => {
+    const result = migrateQuery('sum(rate(r{app="web"}[1m]))', { successCondition: 'result[0] >= 0' });
+
+    expect(getMigratedConfig(result).metrics).toEqual([{ preset: 'auto' }]);
+  });
+});
+
 describe('metrics providers other than Prometheus', () => {
   test.each([
+    ['datadog', 'max:kafka.lag{topic:orders}', 'max:kafka.lag{topic:orders}'],
     ['datadog', 'avg:lag{\n  kube_deployment:{{ target }}\n}', 'avg:lag{kube_deployment:{{deployment}}}'],
     [
       'newrelic',

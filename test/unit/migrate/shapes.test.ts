@@ -104,14 +104,14 @@ describe('migrating manifests modelled on public ones', () => {
     expect(formatMigrationRows(result, 'by-hand')).toContain(':14 spec.replicas');
   });
 
-  test('replaces a query that cannot distinguish the versions with `preset: auto`', () => {
+  test('replaces a query that selects the canary by an unknown label with `preset: auto`', () => {
     const result = migrateShape('blind-query');
 
     expect(getMigratedConfig(result)).toMatchObject({
       metrics: [{ preset: 'auto' }],
       prometheus: 'service://monitoring/metrics:80',
     });
-    expect(formatMigrationRows(result, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*measure both together/);
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*\{\{pods\}\}/);
   });
 
   test("converts an OpenKruise Rollout, not mistaking it for Argo's, with one header and one router", () => {

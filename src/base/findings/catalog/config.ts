@@ -190,9 +190,14 @@ export const CONFIG_CATALOG = {
     'A comparison reads the same data for canary and stable. Select by `{{pods}}` or `{{deployment}}`.',
   ),
   'query-same-for-both-versions': defineConfigWarning(
-    'A query has no placeholder for the version. Select by `{{pods}}` or `{{deployment}}`.',
+    "Counters, or a vendor's query, have no placeholder for the version. Select by `{{pods}}` or `{{deployment}}`.",
   ),
-  'query-selects-by-app-name': defineConfigWarning('The pod names in a query match only stable. Select by `{{pods}}`.'),
+  'query-selects-by-app-name': defineConfigError(
+    'The pod names in a query match only stable. Select by `{{pods}}`. A recognised query is corrected, with a warning.',
+  ),
+  'query-ratio-without-sum': defineConfigWarning(
+    'A ratio lacks `sum`, so it would divide each series by itself. Both sides are summed instead. Paste the corrected query.',
+  ),
   'query-version-suffix': defineConfigWarning(
     'A placeholder is followed by `-primary` or `-canary`. Remove the suffix: the query runs once per version.',
   ),

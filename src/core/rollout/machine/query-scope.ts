@@ -27,6 +27,11 @@ export const recordQueryScopes = (before: Rollout, samples: readonly Sample[]): 
     if (replacement !== undefined && hasStageFlag(rollout.stage, 'holdsStep'))
       rollout = replaceMetric(rollout, index, replacement);
     else if (readsCanary) rollout = updateMetrics(rollout, [spec.name], (metric) => ({ ...metric, readsCanary }));
+    else if (spec.isSharedValue) {
+      // The canary has series of its own, which the query leaves out.
+      const { isSharedValue: _, ...unshared } = spec;
+      rollout = { ...rollout, plan: { ...rollout.plan, metrics: rollout.plan.metrics.with(index, unshared) } };
+    }
   }
   return rollout;
 };

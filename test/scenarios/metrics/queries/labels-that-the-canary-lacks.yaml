@@ -12,5 +12,4 @@ with:
       every: 1s
 users: httproute/web
 ends: rolled-back metric-failed
-rules: [query-same-for-both-versions]
 shows: ['http_requests_total{pod=~"{{pods}}"}']

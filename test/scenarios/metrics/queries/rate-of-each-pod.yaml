@@ -1,4 +1,4 @@
-scenario: a query that returns one value per pod is rejected, and the error suggests `sum`
+scenario: a success rate without `sum` is summed, and promotes a good version
 source: https://github.com/fluxcd/flagger/issues/610
 base: [deployment, service, httproute]
 with:
@@ -9,6 +9,6 @@ with:
           / rate(http_requests_total{pod=~"{{pods}}"}[1m])
       min: 0.99
 users: httproute/web
-ends: rejected metric-invalid
-rules: [query-several-series]
+ends: promoted completed
+rules: [query-ratio-without-sum]
 shows: [pod, "sum("]

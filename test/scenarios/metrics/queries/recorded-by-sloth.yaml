@@ -8,5 +8,5 @@ with:
       max: 0.01
 users: httproute/web
 ends: rejected metric-not-found
-rules: [query-no-data, query-same-for-both-versions]
+rules: [query-no-data]
 shows: ["slo:sli_error:ratio_rate5m"]

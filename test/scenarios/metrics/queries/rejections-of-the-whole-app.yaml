@@ -16,8 +16,6 @@ relabel:
 users: virtualservice/web
 ends: rolled-back metric-failed
 result: { steps: [{ metrics: [{ canary: null }] }, { metrics: [{ canary: null }] }] }
-rules: [query-same-for-both-versions]
-shows: ["{{pods}}"]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -1,4 +1,4 @@
-scenario: a minimum request rate for the whole Ingress gets a warning, because it cannot separate the versions
+scenario: a minimum request rate for the whole Ingress is a valid gate
 source: https://github.com/prometheus/prometheus/issues/7826
 base: [deployment, service, ingress]
 with:
@@ -15,4 +15,4 @@ relabel:
   - { target_label: ingress, replacement: web }
 users: ingress/web
 ends: promoted completed
-rules: [query-same-for-both-versions, router-end-of-life]
+rules: [router-end-of-life]

@@ -12,5 +12,5 @@ with:
       failure-limit: 1
 users: httproute/web
 ends: rejected metric-not-found
-rules: [selector-unknown-label, query-same-for-both-versions]
-shows: [role, "{{pods}}"]
+rules: [selector-unknown-label]
+shows: [role]

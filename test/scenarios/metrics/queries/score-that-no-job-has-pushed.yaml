@@ -12,7 +12,7 @@ with:
 users: httproute/web
 rps: 10
 ends: rejected metric-not-found
-rules: [query-no-data, query-same-for-both-versions]
+rules: [query-no-data]
 shows: [model_drift_score]
 ---
 kind: Service

@@ -14,5 +14,3 @@ relabel:
 users: httproute/web
 ends: promoted completed
 result: { steps: [{ metrics: [{ canary: 0, stable: 0 }] }] }
-rules: [query-same-for-both-versions]
-shows: ["{{pods}}"]

@@ -13,5 +13,3 @@ relabel:
   - { target_label: service_name, replacement: web }
 users: httproute/web
 ends: rolled-back metric-failed
-rules: [query-same-for-both-versions]
-shows: ["{{pods}}"]

@@ -1,4 +1,4 @@
-scenario: a success rate that selects neither version gets a warning that suggests `{{pods}}`
+scenario: a success rate that selects neither version is a valid gate
 source: AnuragBaiju/self-healing-gitops-platform, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:
@@ -17,5 +17,3 @@ relabel:
   replacement: flask_http_request_total
 users: httproute/web
 ends: promoted completed
-rules: [query-same-for-both-versions]
-shows: ['{{pods}}']

@@ -1,4 +1,4 @@
-scenario: an error ratio without `sum`, which divides each series by itself, is rejected
+scenario: an error ratio without `sum`, which divides each series by itself, is summed and promotes a good version
 source: https://github.com/fluxcd/flagger/issues/610
 base: [deployment, service, httproute]
 with:
@@ -8,7 +8,7 @@ with:
         rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m]) / rate(http_requests_total{pod=~"{{pods}}"}[5m])
       max: 0.05
 users: httproute/web
-ends: rejected metric-invalid
+ends: promoted completed
 rps: 10
-rules: [query-several-series]
-shows: ["sum(…) / sum(…)"]
+rules: [query-ratio-without-sum]
+shows: ["/ sum(rate("]

@@ -1,4 +1,4 @@
-scenario: a success rate selected by Ingress name gets a warning, and its threshold applies to both versions combined
+scenario: a success rate selected by Ingress name applies its threshold to both versions combined
 source: https://github.com/fluxcd/flagger/issues/689
 base: [deployment-own-registry, service, ingress]
 with:
@@ -22,7 +22,7 @@ relabel:
   - { target_label: service, replacement: web }
 users: ingress/web
 ends: rolled-back metric-failed
-rules: [query-same-for-both-versions, router-end-of-life]
+rules: [router-end-of-life]
 shows: ["`success-rate`"]
 ---
 kind: Ingress

@@ -54,7 +54,7 @@ test.each([
   '<r{code=~"5.."}> / sum(rate(r[5m]))',
   '<r{code=~"5.."}> / sum(increase(r[1m]))',
   '<r{code=~"5.."}> / sum(rate(r[1m] offset 1h))',
-  '<r{code=~"5.."}> by (code) / <r> by (code)',
+  'clamp_max(<r{code=~"5.."}> / <r>, 0.5)',
   '<r{code=~"5.."}> / <r> > bool 0',
   '<r{code=~"5.."}> / <r> > 0.01',
   '<r{code=~"5.."}> / (<r> + 1)',

@@ -22,4 +22,4 @@ spec:
       provider:
         prometheus:
           address: http://metrics.monitoring.svc
-          query: sum(rate(mails_total{sent="no"}[2m])) / sum(rate(mails_total[2m]))
+          query: sum(rate(mails_total{track="canary", sent="no"}[2m])) / sum(rate(mails_total{track="canary"}[2m]))

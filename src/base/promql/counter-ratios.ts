@@ -1,13 +1,8 @@
-import { evaluateConstantExpression, roundOffFloatError, toLinearForm } from '../../base/promql/arithmetic.ts';
-import {
-  type Expression,
-  isBinaryOperation,
-  isFunctionCall,
-  type SelectorExpression,
-} from '../../base/promql/expression.ts';
-import { type LabelMatcher, listMatchersMissingFromSelector } from '../../base/promql/matcher.ts';
-import { COUNTER_FUNCTIONS } from '../../base/promql/ranges.ts';
-import { classifyStatusMatcher, type ResponseOutcome } from '../../base/promql/statuses.ts';
+import { evaluateConstantExpression, roundOffFloatError, toLinearForm } from './arithmetic.ts';
+import { type Expression, isBinaryOperation, isFunctionCall, type SelectorExpression } from './expression.ts';
+import { listMatchersMissingFromSelector } from './matcher.ts';
+import { COUNTER_FUNCTIONS } from './ranges.ts';
+import { classifyStatusMatcher, type ResponseOutcome } from './statuses.ts';
 
 /**
  * A query that provably divides a subset of a counter's series by all of them, such as an error rate. Thresholds are
@@ -20,11 +15,6 @@ export interface CounterRatio {
   readonly numeratorOutcome: ResponseOutcome | null;
   /** True if the numerator and denominator select the same series. */
   readonly isConstant: boolean;
-  /**
-   * A label that filters the ratio's numerator and also appears in its `by (…)`, which divides each group by itself.
-   * Set only for success ratios and for the `le` label, and null otherwise.
-   */
-  readonly groupedFilterLabel: string | null;
 }
 
 /**
@@ -138,26 +128,9 @@ const parseCounterDivision = ({ args }: Expression): CounterRatio | null => {
     numeratorMatchers.flatMap((matcher) => classifyStatusMatcher(matcher) ?? []),
   );
   const numeratorOutcome = otherOutcomes.length === 0 ? outcome : null;
-  const groupedLabel = findFilterLabelInGrouping(numerator, numeratorMatchers);
-  // Grouping an error ratio by its status label divides each group by itself, but is not reported as a mistake. An
-  // error group only exists while requests fail, so the query still detects failures.
-  const groupedFilterLabel = numeratorOutcome === 'successes' || groupedLabel === 'le' ? groupedLabel : null;
   return {
     valueRange: [0, numerator.factor / denominator.factor],
     numeratorOutcome,
     isConstant: numeratorMatchers.length === 0,
-    groupedFilterLabel,
   };
-};
-
-const findFilterLabelInGrouping = (
-  { wrappers }: CounterTerm,
-  numeratorMatchers: readonly LabelMatcher[],
-): string | null => {
-  const [sum, ...otherSums] = wrappers.filter((part) => isFunctionCall(part, 'sum'));
-  const grouping =
-    sum?.kind === 'call' && otherSums.length === 0 && sum.grouping?.isExcluding === false ? sum.grouping : null;
-  return grouping !== null && numeratorMatchers.every(({ label }) => grouping.labels.includes(label))
-    ? (numeratorMatchers[0]?.label ?? null)
-    : null;
 };
