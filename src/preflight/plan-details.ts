@@ -5,9 +5,9 @@ import { createObjectRef, formatObjectRef, type ObjectRef, toCacheKey } from '..
 import { buildStateObjectName } from '../base/kube/state-name.ts';
 import type { Forecast } from '../base/model/forecast.ts';
 import { getStateOwner, mergeMemberMessages, prefixFindingWithDeployment } from '../base/model/group.ts';
-import { findQueryGate } from '../base/model/metric-spec.ts';
 import type { PlanDetails } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
+import { findQueryGate } from '../base/model/planned-metric.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { MetricsProvider } from '../base/ports/metrics-provider.ts';

@@ -166,7 +166,7 @@ const checkRelease = async (rawInput: PreflightInput): Promise<PreflightResult> 
   // 8. Dry-run every write. Then add the remaining notices, which matter only if the release has not been rejected.
   findings.push(...(await checkWritesAreAdmitted(input, router, plan, cacheWithSamplePod)));
   findings.push(...(await checkStateObjectsAreAdmitted(input, target)));
-  checkMetricsConfigured(spec, report);
+  checkMetricsConfigured(spec, plan, report);
   if (spec.command === 'plan') {
     checkSuspectImageNames(spec, report);
     findings.push(...input.providerNotes);

@@ -5,8 +5,8 @@ import type { RequestCounts } from '../base/model/evidence.ts';
 import { formatLoadMetricName } from '../base/model/load.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
-import type { LatencySpec } from '../base/model/metric-spec.ts';
-import { findQueryGate, type MetricSpec } from '../base/model/metric-spec.ts';
+import type { PlannedLatency, PlannedMetric } from '../base/model/planned-metric.ts';
+import { findQueryGate } from '../base/model/planned-metric.ts';
 import type { QueryGate, RecognisedGate } from '../base/model/query-gate.ts';
 import {
   computeQueryValue,
@@ -113,7 +113,7 @@ const formatGateRate = (gate: RecognisedGate, counts: RequestCounts): string | n
   return `${formatGateValue(gate, scaleStatistic(gate.formula, failures / requests))} (${formatCount(part)}/${formatCount(requests)})`;
 };
 
-const listLimits = (spec: MetricSpec | undefined): readonly string[] => {
+const listLimits = (spec: PlannedMetric | undefined): readonly string[] => {
   const gate = findQueryGate(spec);
   if (gate === null)
     return spec?.kind === 'counted' && spec.ceiling !== null ? [`≤ ${formatNumber(100 * spec.ceiling, '%')}`] : [];
@@ -143,7 +143,12 @@ const computeMargin = (
 };
 
 /** Builds a column from the steps alone, for values that cannot be added up. */
-const buildColumnFromSteps = (rollout: Rollout, name: string, spec?: MetricSpec, state?: MetricState): MetricColumn => {
+const buildColumnFromSteps = (
+  rollout: Rollout,
+  name: string,
+  spec?: PlannedMetric,
+  state?: MetricState,
+): MetricColumn => {
   const gate = findQueryGate(spec);
   const scopeLabel = SCOPE_LABELS[getQueryScope(spec, state)];
   const formatStep = (metric: StepMetric | undefined): VersionFigures =>
@@ -169,7 +174,7 @@ const buildColumnFromSteps = (rollout: Rollout, name: string, spec?: MetricSpec,
 /** Returns the share of slow requests, which the analysis compares and `result` has for each step. */
 const buildSlowShareRows = (
   rollout: Rollout,
-  { name, unit }: LatencySpec,
+  { name, unit }: PlannedLatency,
   { streams }: MetricState,
 ): readonly ComparisonRow[] => {
   const bound = streams[0]?.latencyBound ?? null;
@@ -183,14 +188,14 @@ const buildSlowShareRows = (
 
 const buildLatencyColumn = (
   rollout: Rollout,
-  spec: LatencySpec,
+  spec: PlannedLatency,
   state: MetricState,
   fromSteps: MetricColumn,
 ): MetricColumn => {
   const { period: _period, ...column } = fromSteps;
   const counts = getReportedRouteCounts(state);
-  const { gate } = spec;
-  if (gate !== undefined) {
+  if (spec.judge !== 'comparison') {
+    const { gate } = spec;
     if (counts === undefined) return fromSteps;
     return {
       ...column,
@@ -219,13 +224,18 @@ const buildLatencyColumn = (
 export const buildMetricColumn = (rollout: Rollout, name: string): MetricColumn => {
   const { spec, state } = findMetric(rollout, name);
   const fromSteps = buildColumnFromSteps(rollout, name, spec, state);
-  if (spec === undefined || state === undefined || spec.kind === 'measured' || spec.gate?.isServiceWide)
+  if (
+    spec === undefined ||
+    state === undefined ||
+    spec.kind === 'measured' ||
+    getQueryScope(spec, state) === 'service-wide'
+  )
     return fromSteps;
   if (spec.kind === 'latency') return buildLatencyColumn(rollout, spec, state, fromSteps);
   const { period: _period, ...column } = fromSteps;
   const figures = formatVersions((version) => {
     const counts = countUntilPromotion(rollout, state, version);
-    return spec.gate === undefined ? formatCounts(counts) : formatGateRate(spec.gate, counts);
+    return spec.judge === 'comparison' ? formatCounts(counts) : formatGateRate(spec.gate, counts);
   });
   return figures.canary === null && fromSteps.canary !== null ? fromSteps : { ...column, ...figures };
 };
@@ -245,11 +255,11 @@ const mayProbesDistortMedian = (metric: MetricState): boolean =>
 /** Returns no rows if the histogram's unit is unknown, or for a `query`, which has its own statistic. */
 export const buildLatencyRows = (
   { plan, reason }: Rollout,
-  spec: LatencySpec,
+  spec: PlannedLatency,
   metric: MetricState,
 ): readonly ComparisonRow[] => {
   const counts = getReportedRouteCounts(metric);
-  if (counts === undefined || spec.gate !== undefined) return [];
+  if (counts === undefined || spec.judge !== 'comparison') return [];
   const title = getMetricTitle(plan.metrics, spec.name);
   const buildQuantileRow = (percentile: number): readonly ComparisonRow[] =>
     buildRow(`${title} p${percentile}`, (version) => formatLatencyQuantile(spec, counts[version], percentile / 100));
@@ -277,7 +287,7 @@ export const listFailureRows = (rollout: Rollout): readonly ComparisonRow[] => {
     return buildRow(wereCallsCancelled(rollout) ? 'Timeouts and client errors' : '3xx and 4xx responses', (version) =>
       formatCounts(countResponses(counts[version], isClientError)),
     );
-  if (spec?.kind !== 'latency' || spec.gate !== undefined) return [];
+  if (spec?.kind !== 'latency' || spec.judge !== 'comparison') return [];
   return buildRow(`${getMetricTitle(plan.metrics, spec.name)}, mean`, (version) =>
     formatMeanLatency(spec, counts[version]),
   );
@@ -286,7 +296,7 @@ export const listFailureRows = (rollout: Rollout): readonly ComparisonRow[] => {
 export const listLatencyDetailRows = (rollout: Rollout): readonly ComparisonRow[] =>
   rollout.plan.metrics.flatMap(({ name }) => {
     const { spec, state } = findMetric(rollout, name);
-    if (spec?.kind !== 'latency' || spec.gate !== undefined || state === undefined) return [];
+    if (spec?.kind !== 'latency' || spec.judge !== 'comparison' || state === undefined) return [];
     return [...buildLatencyRows(rollout, spec, state), ...buildSlowShareRows(rollout, spec, state)];
   });
 

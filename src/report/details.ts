@@ -6,16 +6,11 @@ import { listPreviewObjectRefs } from '../base/kube/preview-objects.ts';
 import { formatObjectRef } from '../base/kube/refs.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
-import type { EvidenceSpec } from '../base/model/metric-spec.ts';
-import {
-  findQueryGate,
-  isComparedWithStable,
-  isPromqlMetric,
-  isRouterWatch,
-  type MetricSpec,
-} from '../base/model/metric-spec.ts';
+import { isPromqlMetric } from '../base/model/metric-spec.ts';
 import type { PodNote } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
+import type { PlannedCounter, PlannedMetric } from '../base/model/planned-metric.ts';
+import { findQueryGate, isComparedWithStable } from '../base/model/planned-metric.ts';
 import type { QueryGate } from '../base/model/query-gate.ts';
 import { formatQueryValue } from '../base/model/query-value.ts';
 import type { Rollout } from '../base/model/rollout.ts';
@@ -27,7 +22,6 @@ import { getMetricCalibration } from '../core/analysis/verdicts.ts';
 import { formatJournalEntryLines } from './console.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
-import { ROUTER_WATCH_TEXT } from './gates.ts';
 import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { formatClockTime, formatUtcTimeToMinute } from './numbers.ts';
 import { describeDirectScraping } from './pod-diagnostics.ts';
@@ -109,7 +103,7 @@ export const renderMetricDetails = (rollout: Rollout): readonly (string | null)[
 };
 
 /** Scripts need the name that a built-in metric has in the outputs. */
-const formatMetricHeading = (specs: readonly MetricSpec[], name: string): InlineText => {
+const formatMetricHeading = (specs: readonly PlannedMetric[], name: string): InlineText => {
   const title = getMetricTitle(specs, name);
   return title === name ? inlineCode(name) : inlineText`${title} (${inlineCode(name)} in the outputs)`;
 };
@@ -146,7 +140,7 @@ const renderStepTimesTable = (rollout: Rollout): string => {
   });
 };
 
-const describeMetricSettings = (spec: MetricSpec, plan: Plan): InlineText => {
+const describeMetricSettings = (spec: PlannedMetric, plan: Plan): InlineText => {
   const dryRunNote =
     spec.dryRun || plan.analysis.mode === 'dry-run'
       ? inlineText` Dry run: it cannot trigger a rollback.`
@@ -159,7 +153,7 @@ const describeMetricSettings = (spec: MetricSpec, plan: Plan): InlineText => {
       spec.kind === 'measured'
         ? `measured every ${formatDuration(gate.intervalMs)}`
         : "computed from the query's counters";
-    parts.push(isRouterWatch(spec) ? inlineText`${ROUTER_WATCH_TEXT}` : describeThresholds(gate, source));
+    parts.push(describeThresholds(gate, source));
   }
   if (spec.kind !== 'measured' && isComparedWithStable(spec)) parts.push(describeSequentialTestSettings(spec, plan));
   return inlineText`${joinInline(parts, '. In addition, ')}${noData}${dryRunNote}`;
@@ -183,7 +177,7 @@ const describeThresholds = (gate: QueryGate, source: string): InlineText => {
  * Describes the settings of a metric's statistical test, and the history of stable from which they were derived. They
  * were fixed before the canary's first request.
  */
-const describeSequentialTestSettings = (spec: EvidenceSpec, plan: Plan): InlineText => {
+const describeSequentialTestSettings = (spec: PlannedCounter, plan: Plan): InlineText => {
   const { analysis } = plan;
   const { dispersion, tolerance, latencyBounds, history, learnsDispersion } = getMetricCalibration(analysis, spec.name);
   if (spec.kind === 'latency' && spec.form !== undefined)
@@ -213,7 +207,7 @@ const describeSequentialTestSettings = (spec: EvidenceSpec, plan: Plan): InlineT
   )}`;
 };
 
-const renderMetricResultsByStep = (rollout: Rollout, spec: MetricSpec): string | null => {
+const renderMetricResultsByStep = (rollout: Rollout, spec: PlannedMetric): string | null => {
   const lines = rollout.record.steps.flatMap((step) => {
     const stepMetric = step.metrics.find(({ name }) => name === spec.name);
     if (stepMetric === undefined) return [];

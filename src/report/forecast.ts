@@ -11,9 +11,9 @@ import type {
   TotalFailureCost,
 } from '../base/model/forecast.ts';
 import { getMetricEntryName, getMetricTitle } from '../base/model/metric-label.ts';
-import { isComparedWithStable } from '../base/model/metric-spec.ts';
 import type { PlanDetails } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
+import { isComparedWithStable } from '../base/model/planned-metric.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { hasTooManyFalsePositives } from '../core/analysis/figures.ts';

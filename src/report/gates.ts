@@ -1,9 +1,10 @@
 // Reports a `query` metric that failed, or that could not stop a bad version as it is written.
 
 import type { MetricState } from '../base/model/metric.ts';
-import { findQueryGate, isComparedWithStable, type MetricSpec } from '../base/model/metric-spec.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
+import type { PlannedMetric } from '../base/model/planned-metric.ts';
+import { findQueryGate, isComparedWithStable } from '../base/model/planned-metric.ts';
 import { computeQueryValue, formatQueryValue, getQueryScope } from '../base/model/query-value.ts';
 import { getReportedRouteCounts } from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
@@ -12,7 +13,7 @@ import { findMetric, findStepMetric, getLatestStepRecord } from './subject.ts';
 
 const FLAW_TEXTS = { 'cannot-fail': 'cannot fail', 'reads-only-stable': 'reads only stable' } as const;
 
-const findGateWeakness = (spec: MetricSpec, measuredState: MetricState | undefined): string | null => {
+const findGateWeakness = (spec: PlannedMetric, measuredState: MetricState | undefined): string | null => {
   const flaw = findQueryGate(spec)?.flaw;
   if (flaw !== undefined) return FLAW_TEXTS[flaw.kind];
   return measuredState && getQueryScope(spec, measuredState) === 'without-canary' ? 'does not read the canary' : null;
@@ -21,7 +22,7 @@ const findGateWeakness = (spec: MetricSpec, measuredState: MetricState | undefin
 /** Failed measurements that were tolerated can add up to a release that is beyond its threshold. */
 const describeToleratedBreach = (rollout: Rollout, name: string): InlineText | null => {
   const { spec, state } = findMetric(rollout, name);
-  const gate = spec?.kind === 'measured' ? undefined : spec?.gate;
+  const gate = spec === undefined || spec.kind === 'measured' || spec.judge === 'comparison' ? undefined : spec.gate;
   const counts = state && getReportedRouteCounts(state);
   if (!isPromotedOrPassed(rollout.phase)) return null;
   if (gate === undefined || gate.isServiceWide || counts === undefined) {
@@ -75,6 +76,3 @@ export const describeThresholdFailure = (rollout: Rollout, name: string): Inline
   if (valueText === limitText) return inlineText`${inlineCode(name)} is outside its threshold`;
   return inlineText`${inlineCode(name)} is ${valueText}, ${value > limit ? 'above' : 'below'} its threshold of ${limitText}`;
 };
-
-export const ROUTER_WATCH_TEXT =
-  'added to detect hangs. It fails if at least 1% of clients give up on the canary, and clearly more than on stable';

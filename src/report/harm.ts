@@ -3,7 +3,8 @@
 import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import type { MetricState } from '../base/model/metric.ts';
-import { findQueryGate, isRouterWatch } from '../base/model/metric-spec.ts';
+import { areCountsComplete } from '../base/model/metric.ts';
+import { findQueryGate } from '../base/model/planned-metric.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
 import { countsOnlySomeRequests, isMetricInUse } from '../base/model/query-value.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
@@ -113,7 +114,7 @@ const mayCanaryHaveLostPods = ({ reason, analysis }: Rollout): boolean =>
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   countsOnlySomeRequests(findMetric(rollout, metric.name).spec) ||
   findDelayedErrorProvider(rollout.plan) !== null ||
-  metric.hasCounterDrop === true ||
+  !areCountsComplete(metric) ||
   mayHaveSubtractedFailures(metric) ||
   hasUncountedCanaryGap(metric) ||
   rollout.reason?.metric === LOGS_METRIC_NAME ||
@@ -129,7 +130,7 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   // A router counts a hanging request only when its client gives up. If some clients gave up, more requests may still
   // hang uncounted.
   rollout.analysis.metrics
-    .filter((other) => other === metric || isRouterWatch(findMetric(rollout, other.name).spec))
+    .filter((other) => other === metric || findMetric(rollout, other.name).spec?.source === 'router')
     .some(({ counts }) => sumMatchingCounts(counts?.canary ?? {}, isClientAbortStatus) > 0);
 
 /**
@@ -153,7 +154,7 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
   const countsFailures = errorSpecs.length > 0;
   const specs = countsFailures
     ? errorSpecs
-    : rollout.plan.metrics.filter((spec) => spec.kind === 'latency' && spec.gate);
+    : rollout.plan.metrics.filter((spec) => spec.kind === 'latency' && spec.origin === 'query');
   const failedMetric = findMetric(rollout, rollout.reason?.metric).state;
   const harms = rollout.analysis.metrics
     .filter(({ name }) => specs.some((spec) => spec.name === name))

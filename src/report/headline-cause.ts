@@ -1,7 +1,6 @@
 import { withoutFullStop } from '../base/findings/sentence.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { getMetricEntryName, isOnlyPresetMetricOfKind } from '../base/model/metric-label.ts';
-import { isRouterWatch } from '../base/model/metric-spec.ts';
 import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
 import type { Reason } from '../base/model/reason.ts';
 import type { Rollout } from '../base/model/rollout.ts';
@@ -12,7 +11,6 @@ import { wereCallsCancelled } from './client-errors.ts';
 import { describeThresholdFailure } from './gates.ts';
 import { type InlineText, inlineCode, inlineText, linkWorkflowRuns, toHeadlineClause } from './inline.ts';
 import { describeLoadFailure } from './load.ts';
-import { findMetric } from './subject.ts';
 
 /** Formats a reason as a clause of the headline, without its final full stop. */
 export const formatReasonClause = (reason: Reason, now: Ms): InlineText =>
@@ -45,6 +43,7 @@ const CAUSE_TEXTS: Readonly<Record<PresetFailureCause, string>> = {
   unanswered: 'requests get no response',
   'no-users': 'the canary serves no users',
   'not-scraped': 'the canary is not scraped',
+  'shared-counters': 'worker processes share their counters',
   'per-route': 'one route fails',
   overload: 'both versions degraded',
 };
@@ -73,9 +72,8 @@ const describeFailedMetric = (rollout: Rollout, name: string, cause?: PresetFail
 
   let symptom = kind === 'latency' ? 'latency too high' : 'error rate too high';
   if (cause !== undefined) symptom = describeCause(rollout, cause);
-  const source =
-    isOnlyPresetMetricOfKind(plan.metrics, name) || isRouterWatch(findMetric(rollout, name).spec)
-      ? ''
-      : inlineText` (${inlineCode(getMetricEntryName(name))})`;
+  const source = isOnlyPresetMetricOfKind(plan.metrics, name)
+    ? ''
+    : inlineText` (${inlineCode(getMetricEntryName(name))})`;
   return inlineText`${symptom}${source}${restartNote}`;
 };

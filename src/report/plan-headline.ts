@@ -2,7 +2,6 @@
 
 import type { RollbackCause, RollbackRisk } from '../base/findings/finding.ts';
 import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
-import { isRouterWatch } from '../base/model/metric-spec.ts';
 import type { PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import { formatDuration } from '../base/util/format.ts';
 import { findForecastBlindSpot, getShownForecast, hasBacktestFailed } from './forecast.ts';
@@ -21,7 +20,7 @@ const findBlindSpot = (details: PlanDetails): string | null => {
   const undetected = hasChecks ? 'only its checks can detect a total failure' : 'it cannot detect a total failure';
   if (mode === 'dry-run') return 'its analysis is a dry run, which would not stop a total failure';
   if (plan.load === undefined && logs?.dryRun !== false) {
-    const decidingMetrics = plan.metrics.filter((metric) => !metric.dryRun && !isRouterWatch(metric));
+    const decidingMetrics = plan.metrics.filter((metric) => !metric.dryRun);
     if (plan.metrics.length === 0 && logs === undefined) return `${undetected}: no metrics are analysed`;
     if (decidingMetrics.length === 0) return `${undetected}: every metric is a dry run`;
     if (decidingMetrics.every(({ kind }) => kind === 'latency')) return `${undetected}: no metric counts errors`;

@@ -1,16 +1,11 @@
 import { markdownTable } from 'markdown-table';
-import {
-  type CountedSpec,
-  isComparedWithStable,
-  isPromqlMetric,
-  isRouterWatch,
-  type LatencySpec,
-  type MetricSpec,
-} from '../base/model/metric-spec.ts';
+import { isPromqlMetric } from '../base/model/metric-spec.ts';
 import type { PeakResources, PlanDetails } from '../base/model/outcome.ts';
 import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
 import type { Plan, PlannedStep } from '../base/model/plan.ts';
+import type { PlannedCounter, PlannedMetric } from '../base/model/planned-metric.ts';
+import { isComparedWithStable } from '../base/model/planned-metric.ts';
 import {
   computeMinHoldForProviderDelay,
   findDelayedProvider,
@@ -33,7 +28,6 @@ import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { buildForecastSections, summariseForecast } from './forecast.ts';
-import { ROUTER_WATCH_TEXT } from './gates.ts';
 import { buildGroupPlanSection } from './group.ts';
 import { type InlineText, inlineCode, inlineLink, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
@@ -55,7 +49,7 @@ const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
   const blocks: string[] = [];
   const remainingPlaceholders = new Set<string>();
   for (const metric of metrics) {
-    const limits = isRouterWatch(metric) ? [inlineText`${ROUTER_WATCH_TEXT}`] : describeLimits(metric);
+    const limits = describeLimits(metric);
     if (metric.dryRun || analysis.mode === 'dry-run') limits.push(inlineText`dry run`);
     const queries = formatMetricQueries(metric, target);
     blocks.push(
@@ -98,15 +92,15 @@ const describeThresholdLimits = (gate: QueryGate): InlineText[] => {
   return limits;
 };
 
-const describeLimits = (metric: MetricSpec): InlineText[] => {
+const describeLimits = (metric: PlannedMetric): InlineText[] => {
   if (metric.kind === 'measured') return describeThresholdLimits(metric);
-  if (metric.gate === undefined) return describeComparisonLimits(metric);
+  if (metric.judge === 'comparison') return describeComparisonLimits(metric);
   const limits = [...describeThresholdLimits(metric.gate), inlineText`computed from the query's counters`];
   if (isComparedWithStable(metric)) limits.push(inlineText`also compared with stable`);
   return limits;
 };
 
-const describeComparisonLimits = (metric: CountedSpec | LatencySpec): InlineText[] => {
+const describeComparisonLimits = (metric: PlannedCounter): InlineText[] => {
   const limits = [inlineText`compared with stable`];
   if (metric.kind === 'latency' && metric.bound !== null) limits.push(inlineText`slow above ${metric.bound}`);
   if (metric.ceiling !== null) limits.push(inlineText`ceiling ${formatExactPercent(metric.ceiling)}`);
@@ -118,7 +112,7 @@ const describeComparisonLimits = (metric: CountedSpec | LatencySpec): InlineText
  * Formats a metric's queries for the plan. Placeholders are filled in only for PromQL, because each other provider
  * escapes the inserted names by the rules of its own query language.
  */
-const formatMetricQueries = (metric: MetricSpec, target: Target): string => {
+const formatMetricQueries = (metric: PlannedMetric, target: Target): string => {
   const getVersionQueries = (version: VersionRole): Readonly<Record<string, string>> =>
     Object.fromEntries(
       Object.entries(getConfiguredQueries(metric, version)).map(([key, query]) => [

@@ -1,9 +1,10 @@
 // Renders a metric's queries so that they can be pasted into Prometheus.
 
-import type { LatencySpec, MetricSpec } from '../base/model/metric-spec.ts';
-import { findQueryGate, isPromqlMetric } from '../base/model/metric-spec.ts';
+import { isPromqlMetric } from '../base/model/metric-spec.ts';
 import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
 import { bindPlaceholders } from '../base/model/placeholders.ts';
+import type { PlannedLatency, PlannedMetric } from '../base/model/planned-metric.ts';
+import { findQueryGate } from '../base/model/planned-metric.ts';
 import type { Target } from '../base/model/target.ts';
 import {
   buildRangeQuery,
@@ -43,9 +44,9 @@ const buildPodNameRegex = (target: Target, version: VersionRole): string => {
 };
 
 /** Returns a metric's queries as they are configured, keyed by their config key. */
-export const getConfiguredQueries = (metric: MetricSpec, version: VersionRole): Readonly<Record<string, string>> => {
+export const getConfiguredQueries = (metric: PlannedMetric, version: VersionRole): Readonly<Record<string, string>> => {
   if (metric.kind === 'measured') return { query: metric.query };
-  if (metric.gate !== undefined) return { query: metric.gate.query };
+  if (metric.judge !== 'comparison') return { query: metric.gate.query };
   if (metric.kind === 'latency')
     return { histogram: (version === 'canary' && metric.canaryHistogram) || metric.histogram };
   const { requests, failures } = (version === 'canary' && metric.canarySelectors) || metric;
@@ -57,7 +58,7 @@ const wrapInPromqlRate = (selector: string): string => {
   return unwrapNativeHistogramCount(selector) === selector ? rate : toNativeHistogramCount(rate);
 };
 
-const buildLatencyExpression = ({ form }: LatencySpec, selector: string): string => {
+const buildLatencyExpression = ({ form }: PlannedLatency, selector: string): string => {
   const rate = wrapInPromqlRate(selector);
   if (form === 'native') return `sum(histogram_sum(${rate}))\n/ sum(histogram_count(${rate}))`;
   if (form === 'summary')
@@ -66,7 +67,7 @@ const buildLatencyExpression = ({ form }: LatencySpec, selector: string): string
 };
 
 const buildGraphableExpression = (
-  metric: MetricSpec,
+  metric: PlannedMetric,
   version: VersionRole,
   bind: (query: string) => string,
 ): string => {
@@ -77,7 +78,7 @@ const buildGraphableExpression = (
   return `(sum(${wrapInPromqlRate(bind(failures))}) or vector(0))\n/ sum(${wrapInPromqlRate(bind(requests))})`;
 };
 
-const getQueryTitle = (metric: MetricSpec): string => {
+const getQueryTitle = (metric: PlannedMetric): string => {
   if (findQueryGate(metric) !== null) return 'value';
   if (metric.kind !== 'latency') return 'error rate';
   return metric.form === undefined ? 'p99 latency' : 'mean latency';
@@ -87,7 +88,7 @@ const getQueryTitle = (metric: MetricSpec): string => {
  * Builds a metric's queries for pasting into Prometheus: one each for canary and stable, or a single query if both are
  * the same.
  */
-export const buildPastableQueries = (metric: MetricSpec, target: Target): readonly string[] => {
+export const buildPastableQueries = (metric: PlannedMetric, target: Target): readonly string[] => {
   const [canary, stable] = VERSION_ROLES.map((version) => {
     const values = {
       ...getStaticPlaceholderValues(target, version),
@@ -100,14 +101,14 @@ export const buildPastableQueries = (metric: MetricSpec, target: Target): readon
   return canary === stable ? [`${canary}`] : [`# canary ${title}\n${canary}`, `# stable ${title}\n${stable}`];
 };
 
-const joinConfiguredQueries = (metric: MetricSpec): string =>
+const joinConfiguredQueries = (metric: PlannedMetric): string =>
   [...new Set(VERSION_ROLES.flatMap((version) => Object.values(getConfiguredQueries(metric, version))))].join('\n');
 
 /**
  * Each query gets its own code block, and so its own copy button. Queries of providers other than Prometheus keep their
  * placeholders.
  */
-export const renderQueryCodeBlocks = (metric: MetricSpec, target: Target): readonly string[] => {
+export const renderQueryCodeBlocks = (metric: PlannedMetric, target: Target): readonly string[] => {
   if (!isPromqlMetric(metric)) return [toMarkdownCodeBlock(joinConfiguredQueries(metric), 'text')];
   try {
     return buildPastableQueries(metric, target).map((query) => toMarkdownCodeBlock(query, 'promql'));

@@ -2,8 +2,9 @@
 
 import { FAILED_KEY, parseCountKey, REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
-import type { LatencySpec, MetricSpec } from '../base/model/metric-spec.ts';
+import { areCountsComplete } from '../base/model/metric.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
+import type { PlannedLatency, PlannedMetric } from '../base/model/planned-metric.ts';
 import {
   addRouteCounts,
   getRouteCount,
@@ -41,7 +42,7 @@ import { listRouteDisplayNames } from './subject.ts';
 type CountsByVersion = Readonly<Record<VersionRole, RouteCounts>>;
 
 interface MetricWithCounts {
-  readonly spec: MetricSpec;
+  readonly spec: PlannedMetric;
   readonly metric: MetricState;
   readonly counts: CountsByVersion;
 }
@@ -162,7 +163,7 @@ const buildWorstRoutesLine = (counts: CountsByVersion): InlineText | null => {
 
 const listLatencyCaveats = (
   { phase }: Rollout,
-  spec: LatencySpec,
+  spec: PlannedLatency,
   { counts, metric }: MetricWithCounts,
 ): readonly (InlineText | null)[] => {
   const unitMs = getMsPerHistogramUnit(spec);
@@ -192,10 +193,10 @@ const formatServedVersusExpected = (served: number, expectedCount: number): stri
 
 const warnIfCanaryServedTooFew = (
   { plan, reason }: Rollout,
-  { traffic, hasCounterDrop, total }: MetricState,
+  { traffic, quality, total }: MetricState,
 ): InlineText | null => {
   const isCanarySilent = reason?.cause === 'unanswered' || reason?.cause === 'no-users';
-  if (traffic === undefined || hasCounterDrop === true || isCanarySilent) return null;
+  if (traffic === undefined || !areCountsComplete({ quality }) || isCanarySilent) return null;
   if (hasStickySessions(plan.target)) return null;
   const { answered, due } = countExpectedRequests(traffic, plan);
   return isRequestCountUnexpected(answered, due) && answered < 0.75 * due
@@ -209,9 +210,9 @@ const warnIfCanaryServedTooFew = (
  */
 const warnIfCanaryServedTooMany = (
   { phase }: Rollout,
-  { responsesByStep = [], hasCounterDrop }: MetricState,
+  { responsesByStep = [], quality }: MetricState,
 ): InlineText | null => {
-  if (isPromotedOrPassed(phase) || hasCounterDrop === true) return null;
+  if (isPromotedOrPassed(phase) || !areCountsComplete({ quality })) return null;
   const [canary, stable] = [
     addRouteCounts(responsesByStep.map((step) => step.canary)),
     addRouteCounts(responsesByStep.map((step) => step.stable)),

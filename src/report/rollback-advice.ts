@@ -70,6 +70,8 @@ const adviseByCause = (rollout: Rollout, reason: Reason): string | null => {
       return adviseOnIdleCanary(rollout);
     case 'not-scraped':
       return "Check in the canary's logs whether it hangs under load. If it does not, find out why its scrapes fail, and release again";
+    case 'shared-counters':
+      return 'Export the sum of all workers, scrape the router or write an access log to stdout, and release again';
     case 'overload':
       return 'Check whether stable recovered with the rollback. If it did, the new version overloads a shared dependency. If it did not, release again after the incident';
     default:

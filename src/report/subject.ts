@@ -5,9 +5,9 @@ import type { ObjectRef } from '../base/kube/refs.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { getMetricLabel } from '../base/model/metric-label.ts';
-import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
 import type { Plan, PlannedStep } from '../base/model/plan.ts';
+import type { PlannedMetric } from '../base/model/planned-metric.ts';
 import { isMetricInUse } from '../base/model/query-value.ts';
 import { isAbortReason } from '../base/model/reason.ts';
 import { isControlDeployed } from '../base/model/recheck.ts';
@@ -84,7 +84,7 @@ export const listMetricNames = (rollout: Rollout): readonly string[] => {
 export const findMetric = (
   { plan, analysis }: Rollout,
   name: string | null | undefined,
-): { readonly spec: MetricSpec | undefined; readonly state: MetricState | undefined } => ({
+): { readonly spec: PlannedMetric | undefined; readonly state: MetricState | undefined } => ({
   spec: plan.metrics.find((spec) => spec.name === name),
   state: analysis.metrics.find((state) => state.name === name),
 });

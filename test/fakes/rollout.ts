@@ -8,6 +8,7 @@ import { updateRollout } from '../../src/base/model/update-rollout.ts';
 import { formatRate } from '../../src/base/util/format.ts';
 import type { VersionRole } from '../../src/base/util/units.ts';
 import { createInitialRollout } from '../../src/core/rollout/machine/start.ts';
+import { OWN_COUNTER_ROLE, QUERY_ROLE } from './metric-roles.ts';
 import { UNGATED_ROLLOUT_POLICY } from './rollout-policy.ts';
 
 /** Converts a UTC time such as `10:02:05` to a timestamp on 2026-03-01, the date of all fixtures. */
@@ -69,6 +70,7 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
   })),
   metrics: [
     {
+      ...OWN_COUNTER_ROLE,
       kind: 'counted',
       name: 'errors',
       onNoData: 'wait',
@@ -81,6 +83,7 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
       slo: null,
     },
     {
+      ...QUERY_ROLE,
       kind: 'measured',
       name: 'p99',
       onNoData: 'wait',

@@ -1,11 +1,11 @@
-// The entries of the `metrics` input, and the schemas with which a plan saves them.
+// The entries of the `metrics` input, which pre-flight resolves into the metrics of planned-metric.ts.
 
 import { z } from 'zod';
 import { plannedProviderSchema } from './buckets.ts';
 import { metricEndpointSchema } from './endpoint.ts';
-import { type QueryGate, queryGateSchema, querySchema, recognisedGateSchema } from './query-gate.ts';
-import { flagSchema, type Infer, textSchema, widenSchemaType } from './schema.ts';
-import { isPresetCheckEnabled, type Signal, signalsSchema } from './signals.ts';
+import { queryGateSchema, querySchema, recognisedGateSchema } from './query-gate.ts';
+import { flagSchema, type Infer, textSchema } from './schema.ts';
+import { type Signal, signalsSchema } from './signals.ts';
 
 export type MetricSpec = CountedSpec | LatencySpec | MeasuredSpec;
 
@@ -17,8 +17,23 @@ interface ConfiguredChecks {
   readonly disabledChecks?: readonly Signal[];
 }
 
+/**
+ * Where a metric's counts or values come from.
+ * - `router`: a proxy's counters, which include the requests that the app never answered.
+ * - `app`: the app's counters, from `prometheus` or `scrape`.
+ * - `pods`: the app's counters, from a metrics endpoint that the action found on its pods.
+ * - `access-log`: the request lines in the pods' logs.
+ * - `prometheus`: any other series from `prometheus` or `scrape`.
+ * - `vendor`: the `store`.
+ * - `endpoint`: a `url`, or the External Metrics API.
+ */
+export const METRIC_SOURCES = ['router', 'app', 'pods', 'access-log', 'prometheus', 'vendor', 'endpoint'] as const;
+export type MetricSource = (typeof METRIC_SOURCES)[number];
+
 const commonMetricSchema = z.object({
   name: textSchema,
+  /** A preset knows its source. That of the team's own selectors is unset until stable's series show it. */
+  source: z.enum(METRIC_SOURCES).exactOptional(),
   /**
    * What happens if the metric has no data. `wait` fails the rollout after `no-data-timeout`, and `fail` does so after
    * four scrape intervals. With `ignore`, the step ends without the metric.
@@ -57,14 +72,9 @@ const evidenceMetricSchema = commonMetricSchema.extend({
    * error budget. The error budget is 1 minus the `objective`, such as 0.999.
    */
   slo: z.object({ objective: ratioLimitSchema, burnRate: z.number().positive().finite() }).nullable(),
-  /**
-   * What the user's own selectors count: the service's incoming requests, a worker's jobs, or something else. It is set
-   * on the one metric whose counts are compared with the weight, unless a metric with `signals` has that task.
-   */
-  countedWork: z.enum(['requests', 'jobs', 'other']).exactOptional(),
 });
 
-const countedMetricSchema = evidenceMetricSchema.extend({
+export const countedMetricSchema = evidenceMetricSchema.extend({
   kind: z.literal('counted'),
   /** The selector of the counter for all requests. */
   requests: querySchema,
@@ -73,8 +83,8 @@ const countedMetricSchema = evidenceMetricSchema.extend({
   /** Separate selectors for the canary, if its series have different labels than stable's. */
   canarySelectors: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
   /**
-   * How the preset that defined this metric interprets its series, such as which label holds the HTTP status. Unset if
-   * the user wrote the selectors.
+   * How to read the series, such as which label holds the HTTP status. Unset unless they count the service's incoming
+   * requests.
    */
   signals: signalsSchema.exactOptional(),
   /** Set if the selectors come from a recognised `query`, whose thresholds then decide. */
@@ -83,7 +93,7 @@ const countedMetricSchema = evidenceMetricSchema.extend({
 /** An error metric, defined by two selectors of cumulative counters that may contain placeholders. */
 export interface CountedSpec extends Infer<typeof countedMetricSchema>, ConfiguredChecks {}
 
-const latencyMetricSchema = evidenceMetricSchema.extend({
+export const latencyMetricSchema = evidenceMetricSchema.extend({
   kind: z.literal('latency'),
   histogram: querySchema,
   /** A separate histogram selector for the canary, if its series have different labels than stable's. */
@@ -94,8 +104,8 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
    */
   form: z.enum(['summary', 'native']).exactOptional(),
   /**
-   * How the preset that defined this metric interprets its series, such as which labels hold the HTTP route. Unset if
-   * the user wrote the selector.
+   * How to read the series, such as which labels hold the HTTP route. Unset unless they count the service's incoming
+   * requests.
    */
   signals: signalsSchema.exactOptional(),
   /**
@@ -114,7 +124,7 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
  */
 export interface LatencySpec extends Infer<typeof latencyMetricSchema>, ConfiguredChecks {}
 
-const measuredMetricSchema = commonMetricSchema.extend({
+export const measuredMetricSchema = commonMetricSchema.extend({
   kind: z.literal('measured'),
   ...queryGateSchema.shape,
   /** True if the same query runs for both versions, so that its value is not the canary's. */
@@ -131,10 +141,6 @@ const measuredMetricSchema = commonMetricSchema.extend({
   /** The metric that takes this one's place if the canary's first series show that the query leaves them out. */
   replacement: z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema]).exactOptional(),
 });
-
-export const metricSpecSchema = widenSchemaType<MetricSpec>(
-  z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema, measuredMetricSchema]),
-);
 
 /**
  * A `metrics` entry with `auto` or the name of a preset. It expands into the metrics `NAME: failures` and `NAME:
@@ -156,30 +162,6 @@ export interface MeasuredSpec extends Infer<typeof measuredMetricSchema>, Config
    */
   readonly suspectedMistakes?: readonly StableCheck[];
 }
-
-/** Returns the `query` and thresholds that the user wrote for a metric, or null for a preset or plain counters. */
-export const findQueryGate = (spec: MetricSpec | undefined): QueryGate | null =>
-  spec?.kind === 'measured' ? spec : (spec?.gate ?? null);
-
-/** True for the metric that watches the router for hangs. Unless it fails, no step waits for it and no report shows it. */
-export const isRouterWatch = (spec: MetricSpec | undefined): boolean =>
-  spec?.kind === 'counted' && spec.gate?.isRouterWatch === true;
-
-/** True if a metric's responses are compared with the weight. A preset's latency leaves that to its error rate. */
-export const isCountingResponses = ({ kind, signals, gate, countedWork }: CountedSpec | LatencySpec): boolean =>
-  countedWork !== undefined || (signals !== undefined && (kind === 'counted' || gate !== undefined));
-
-/** True if a canary that does too little work fails this metric. */
-export const isCheckingWork = (spec: CountedSpec | LatencySpec): boolean =>
-  spec.countedWork !== undefined || (isCountingResponses(spec) && isPresetCheckEnabled(spec.signals, 'unanswered'));
-
-/** True if responses that are missing from the service's total count as hangs. Only incoming requests must add up. */
-export const isDetectingHangs = (spec: CountedSpec | LatencySpec): boolean =>
-  isCheckingWork(spec) && (spec.countedWork ?? 'requests') === 'requests';
-
-/** True if the sequential test compares canary and stable on this metric. Otherwise only thresholds apply. */
-export const isComparedWithStable = (spec: MetricSpec): boolean =>
-  spec.kind !== 'measured' && (spec.gate === undefined || spec.gate.flaw !== undefined);
 
 /** True if the query has a threshold relative to stable. */
 export const hasRelativeThreshold = ({
@@ -204,3 +186,6 @@ export type EvidenceSpec = CountedSpec | LatencySpec;
 
 export const isPromqlMetric = ({ provider, metricEndpoint }: MetricSpec): boolean =>
   provider === undefined && metricEndpoint === undefined;
+
+/** The labels that Prometheus Operator, Thanos and Mimir use to identify a Prometheus replica. */
+export const DEFAULT_REPLICA_LABELS: readonly string[] = ['prometheus_replica', 'replica'];

@@ -1,8 +1,11 @@
 import { z } from 'zod';
 import type { Ms, VersionRole } from '../util/units.ts';
+import type { CountQuality } from './count-quality.ts';
+import { countQualitySchema, pickLowestQuality } from './count-quality.ts';
 import { requestCountsSchema, sickPodSchema, streamSchema, userCountsSchema } from './evidence.ts';
 import type { ScrapeReading } from './readings.ts';
 import { doubtSchema } from './recheck.ts';
+import type { Series } from './sample.ts';
 import {
   buildPerVersionSchema,
   countSchema,
@@ -273,10 +276,8 @@ export const metricStateSchema = z.object({
   listedRoutes: z.array(textSchema).max(100).exactOptional(),
   /** The time up to which every canary pod has been scraped. */
   scrapedUntil: instantSchema.exactOptional(),
-  /** True if counters decreased without a restart, so that some requests were not counted. */
-  hasCounterDrop: flagSchema,
-  /** True if stable's counters are among those, so that the new version is not the cause. */
-  hasStableCounterDrop: flagSchema,
+  /** The quality of each version's counts so far. */
+  quality: buildPerVersionSchema(countQualitySchema),
   /** True once the rollout has warned that stable's failures come in bursts. */
   hasWarnedOfBursts: flagSchema,
   /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */
@@ -343,11 +344,23 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
    * same period arrive. This field is not saved, so provisional counts become final when a rollout is resumed.
    */
   readonly recentScrapes?: RecentReadings | undefined;
+  /**
+   * The recent points of each pod's busiest series, by version and pod. They are kept once a counter has fallen, to tell
+   * shared counters from a restart. This field is not saved.
+   */
+  readonly busiestPoints?: Readonly<Record<string, Series['points']>> | undefined;
   /** How each pod of the version under test has fared as it got older. This field is not saved. */
   readonly podHistory?: PodHistory | undefined;
   /** The requests from which the reports take the canary's share at the current weight. This field is not saved. */
   readonly shareMeasurement?: ShareMeasurement | undefined;
 }
+
+/** Returns the quality of a comparison, which is that of the version with the worse counts. */
+export const getCountQuality = ({ quality }: Pick<MetricState, 'quality'>): CountQuality =>
+  pickLowestQuality(quality.canary, quality.stable);
+
+export const areCountsComplete = (metric: Pick<MetricState, 'quality'>): boolean =>
+  getCountQuality(metric) === 'complete';
 
 /**
  * A scrape of the version under test (normally the canary) that is compared only provisionally. Some of the other

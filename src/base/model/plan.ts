@@ -7,7 +7,7 @@ import type { PlannedController } from './controller.ts';
 import { sickPodSchema } from './evidence.ts';
 import { plannedLoadSchema } from './load.ts';
 import { logsSpecSchema } from './logs.ts';
-import { metricSpecSchema } from './metric-spec.ts';
+import { plannedMetricSchema } from './planned-metric.ts';
 import {
   basisPointsSchema,
   containerImageSchema,
@@ -245,8 +245,8 @@ export const planSchema = z.object({
   steps: z.array(plannedStepSchema).min(1).max(1000),
   /** The weight at which the first step begins, and the metric that must show responses first. Unset without a trickle. */
   trickle: z.object({ weight: basisPointsSchema, metric: textSchema }).exactOptional(),
-  /** The metrics to analyse, with presets expanded. */
-  metrics: z.array(metricSpecSchema).max(1000),
+  /** The metrics to analyse: those of the `metrics` input with presets expanded, and then the added ones. */
+  metrics: z.array(plannedMetricSchema).max(1000),
   /** Stable's images before the rollout, for the released containers only. */
   fromImages: z.array(containerImageSchema).max(100),
   /** The names of the settings that change for the pods, for reports. Unset if only images are released. */

@@ -56,8 +56,6 @@ export const recognisedGateSchema = queryGateSchema.extend({
   formula: formulaSchema,
   /** True if the query reads the pods of both versions, so that its value covers all of their requests. */
   isServiceWide: flagSchema,
-  /** True for the gate that pre-flight adds to see hangs in the router's counters. It has no thresholds. */
-  isRouterWatch: flagSchema,
 });
 /** A gate whose value the action computes from the counters that its query reads. */
 export type RecognisedGate = Infer<typeof recognisedGateSchema>;

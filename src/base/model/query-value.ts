@@ -7,7 +7,10 @@ import { isStatusLabel } from '../promql/statuses.ts';
 import { formatBytes, formatNumber } from '../util/format.ts';
 import { FAILED_KEY, LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey } from './count-keys.ts';
 import type { MetricState } from './metric.ts';
-import { findQueryGate, isRouterWatch, type MetricSpec } from './metric-spec.ts';
+import { getCountQuality } from './metric.ts';
+import type { MetricSpec } from './metric-spec.ts';
+import type { PlannedMetric } from './planned-metric.ts';
+import { isFromPreset } from './planned-metric.ts';
 import type { QueryFormula, QueryGate } from './query-gate.ts';
 import { listCountedBounds, type RouteCounts, sumOverRoutes } from './readings.ts';
 import type { Rollout } from './rollout.ts';
@@ -91,18 +94,19 @@ export const formatQueryValue = ({ unit, valueUnit }: Pick<QueryGate, 'unit' | '
 export type QueryScope = 'per-version' | 'service-wide' | 'without-canary' | 'unknown';
 
 export const getQueryScope = (
-  spec: MetricSpec | undefined,
+  spec: PlannedMetric | undefined,
   state: Pick<MetricState, 'readsCanary'> | undefined,
 ): QueryScope => {
-  if (spec?.kind !== 'measured') return spec?.gate?.isServiceWide ? 'service-wide' : 'per-version';
+  if (spec === undefined || spec.judge === 'comparison') return 'per-version';
+  if (spec.kind !== 'measured') return spec.gate.isServiceWide ? 'service-wide' : 'per-version';
   if (!spec.isSameForBothVersions) return 'per-version';
-  if (spec.provider !== undefined || spec.metricEndpoint !== undefined) return 'unknown';
+  if (spec.source === 'vendor' || spec.source === 'endpoint') return 'unknown';
   return state?.readsCanary || spec.isSharedValue ? 'service-wide' : 'without-canary';
 };
 
 /** Says what is wrong with a gate as it is written, and what to write instead. Returns null if it has no flaw. */
 export const describeQueryFlaw = (spec: MetricSpec): (Advice & { readonly message: string }) | null => {
-  const flaw = findQueryGate(spec)?.flaw;
+  const flaw = spec.kind === 'measured' ? spec.flaw : spec.gate?.flaw;
   if (flaw === undefined) return null;
   const state = flaw.kind === 'cannot-fail' ? 'cannot fail as it is written' : 'reads only stable';
   const effect =
@@ -114,20 +118,18 @@ export const describeQueryFlaw = (spec: MetricSpec): (Advice & { readonly messag
   return { message, advice: 'Write it like this:', snippet: toYamlSnippet(flaw.correction) };
 };
 
-/** False for the watch of the router until it fails, because the user did not ask for that metric. */
-export const isMetricInUse = ({ plan, analysis, reason }: Rollout, name: string): boolean =>
-  !isRouterWatch(plan.metrics.find((spec) => spec.name === name)) ||
-  reason?.metric === name ||
-  analysis.metrics.some((metric) => metric.name === name && metric.verdict.kind === 'failed');
+/** False for counters that several workers share. No step waits for them, and no report shows a figure from them. */
+export const isMetricInUse = ({ analysis }: Rollout, name: string): boolean =>
+  !analysis.metrics.some((metric) => metric.name === name && getCountQuality(metric) === 'unusable');
 
-const listRequestMatchers = (spec: MetricSpec | undefined): readonly LabelMatcher[] => {
-  if (spec === undefined || spec.kind === 'measured' || spec.gate === undefined || isRouterWatch(spec)) return [];
+const listRequestMatchers = (spec: PlannedMetric | undefined): readonly LabelMatcher[] => {
+  if (spec === undefined || spec.kind === 'measured' || isFromPreset(spec)) return [];
   const [selector] = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.requests : spec.histogram));
   return selector?.matchers.filter(({ value }) => !/^\/?\.[*+]$/.test(value)) ?? [];
 };
 
 /** True for a query that names its routes or methods. One that excludes routes usually excludes the probes. */
-export const selectsSomeRoutes = (spec: MetricSpec | undefined): boolean => {
+export const selectsSomeRoutes = (spec: PlannedMetric | undefined): boolean => {
   const routeLabels = spec?.kind === 'measured' ? [] : (spec?.signals?.routeLabels ?? []);
   return listRequestMatchers(spec).some(
     ({ label, operator }) =>
@@ -137,6 +139,6 @@ export const selectsSomeRoutes = (spec: MetricSpec | undefined): boolean => {
 };
 
 /** True for a query about some routes, methods or statuses, which does not count the canary's other requests. */
-export const countsOnlySomeRequests = (spec: MetricSpec | undefined): boolean =>
+export const countsOnlySomeRequests = (spec: PlannedMetric | undefined): boolean =>
   selectsSomeRoutes(spec) ||
   listRequestMatchers(spec).some(({ label }) => isStatusLabel(label) || label.endsWith('method'));

@@ -3,7 +3,7 @@ import type { Ms, VersionRole } from '../util/units.ts';
 import type { PlannedProvider } from './buckets.ts';
 import type { MetricEndpoint } from './endpoint.ts';
 import type { GeneratedRequest } from './load.ts';
-import type { LatencySpec } from './metric-spec.ts';
+import type { LatencySpec, MetricSource } from './metric-spec.ts';
 import type { QueryGate } from './query-gate.ts';
 import type { ReasonCode } from './reason.ts';
 import type { Placeholder } from './spec.ts';
@@ -55,6 +55,8 @@ export type Sample = {
   readonly isEmptyOnPods?: true;
   /** True if the series are sums of a large service's series, which a direct scrape of the pods cannot extend. */
   readonly isAggregated?: true;
+  /** True if a limit cut the read off, so that the counts are a sample of the version's requests. */
+  readonly isPartial?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
   readonly generatedRequests?: readonly GeneratedRequest[];
 } & (
@@ -101,6 +103,8 @@ export interface ShortenedQuery {
 export type BoundQuery = {
   readonly metric: string;
   readonly version: VersionRole;
+  /** Selects the reader of the sources that no input names, which are `pods` and `access-log`. */
+  readonly source?: MetricSource;
   readonly replicaLabels: readonly string[];
   readonly podList: ListRef;
   readonly metricEndpoint?: MetricEndpoint;

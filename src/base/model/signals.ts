@@ -8,8 +8,11 @@ import { flagSchema, type Infer, pollIntervalSchema, textSchema } from './schema
 export const SIGNALS = ['client-errors', 'unanswered', 'per-route', 'overload', 'exclude-probes'] as const;
 export type Signal = (typeof SIGNALS)[number];
 
-/** The checks that also apply to a recognised `query`. The others would overrule its thresholds. */
+/** The checks that also apply to the team's own queries and counters. The others would overrule what these count. */
 export const QUERY_SIGNALS: readonly Signal[] = ['unanswered', 'exclude-probes'];
+
+export const listChecksOffForOwnMetric = (turnedOff: readonly Signal[] = []): Signal[] =>
+  SIGNALS.filter((signal) => !QUERY_SIGNALS.includes(signal) || turnedOff.includes(signal));
 
 /** The reasons why a metric can fail a rollout, other than the overall error rate or latency. */
 export const PRESET_FAILURE_CAUSES = [
@@ -17,6 +20,7 @@ export const PRESET_FAILURE_CAUSES = [
   'unanswered',
   'no-users',
   'not-scraped',
+  'shared-counters',
   'per-route',
   'overload',
 ] as const;

@@ -6,11 +6,8 @@ export const isWorker = ({
   target,
   metrics,
 }: Pick<Plan, 'capabilities' | 'target' | 'metrics'>): boolean => {
-  const counters = metrics.filter((spec) => spec.kind !== 'measured');
-  if (counters.some(({ countedWork }) => countedWork === 'jobs')) return true;
-  const countsRequests = counters.some(
-    ({ signals, countedWork }) => signals !== undefined || countedWork === 'requests',
-  );
+  if (metrics.some(({ work }) => work === 'jobs')) return true;
+  const countsRequests = metrics.some(({ work }) => work === 'requests');
   return capabilities.splitUnit === 'pods' && target.service === null && !countsRequests;
 };
 

@@ -1,7 +1,8 @@
 // Parses the entries of the `metrics` input.
 
 import { LOGS_PRESET } from '../../base/model/logs.ts';
-import type { ConfiguredMetric, CountedSpec } from '../../base/model/metric-spec.ts';
+import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import { DEFAULT_REPLICA_LABELS } from '../../base/model/metric-spec.ts';
 import { PODS_METRIC_NAME } from '../../base/model/pod-health.ts';
 import { SIGNALS } from '../../base/model/signals.ts';
 import { getOwnValue } from '../../base/util/shape.ts';
@@ -244,9 +245,6 @@ const readPromqlField = ({ readScalar, report }: MetricFields, key: string, use:
   }
   return query.trim();
 };
-
-/** The labels that Prometheus Operator, Thanos and Mimir use to identify a Prometheus replica. */
-const DEFAULT_REPLICA_LABELS: CountedSpec['replicaLabels'] = ['prometheus_replica', 'replica'];
 
 // The syntax of a Prometheus label name: https://prometheus.io/docs/concepts/data_model/#metric-names-and-labels
 const PROMETHEUS_LABEL_NAME = /^[a-zA-Z_][a-zA-Z0-9_]*$/;

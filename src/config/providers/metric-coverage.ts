@@ -92,7 +92,7 @@ const rejectQueriesWithoutPrometheus = (reader: ConfigReader): void => {
  */
 export const warnOfUnusedScraping = (reader: ConfigReader, metrics: ParsedInputs['metrics']): void => {
   if (metrics === null || metrics.some(({ kind, provider }) => kind !== 'measured' && provider === undefined)) return;
-  if (reader.getInput('metrics') === null && reader.isPossiblyUnread('metrics')) return;
+  if (reader.getInput('metrics') === null) return;
   const unusedInputs = SCRAPE_INPUTS.filter((name) => isSourceEnabled(reader, name));
   if (unusedInputs.length === 0) return;
   reader.warn(

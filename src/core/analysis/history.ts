@@ -1,8 +1,9 @@
 // Learns from stable's history before a rollout: calibration, probes, traffic and the forecast for `plan`.
 export { sumRequestCounts } from './comparison/evidence.ts';
 export { listRequestSeries } from './counting/new-series.ts';
-export { checkMultiWorkerCounters, findNonCounterSelectorKey } from './counting/no-counter.ts';
+export { findNonCounterSelectorKey } from './counting/no-counter.ts';
 export { filterSeriesByPod } from './counting/pod-filter.ts';
+export { areCountersShared } from './counting/quality.ts';
 export { buildPlanForecast } from './forecast/forecast.ts';
 export { calibrateMetric, computeMetricWeights } from './service/calibration.ts';
 export { inferHiddenProbes } from './service/hidden-probes.ts';

@@ -7,6 +7,7 @@ import { withPolicyLabels } from '../../adapters/cluster/policy-labels.ts';
 import { toSavedWorkflowRunInfo } from '../../adapters/github/context.ts';
 import { createWorkflowsClient, readDispatchableRef } from '../../adapters/github/workflows.ts';
 import { listPastReleases } from '../../adapters/history/history-store.ts';
+import { withAddedSources } from '../../adapters/providers/added-sources.ts';
 import { createAuthenticators } from '../../adapters/providers/auth/index.ts';
 import {
   createMetricsProvider,
@@ -268,15 +269,13 @@ const createMetricsSource = (
   });
   const source = createMetricsProvider(providers, { ...authenticators, cluster, clock: systemClock });
   const scrapingSource = source && withDirectScrape(source, providers, { cluster, clock: systemClock });
-  return {
-    ...withWebAndExternalMetrics(scrapingSource, {
-      ...authenticators,
-      web: providers.webEndpoint,
-      cluster,
-      clock: systemClock,
-    }),
-    listCredentialExpiries,
-  };
+  const configuredSource = withWebAndExternalMetrics(scrapingSource, {
+    ...authenticators,
+    web: providers.webEndpoint,
+    cluster,
+    clock: systemClock,
+  });
+  return { ...withAddedSources(configuredSource, { cluster, clock: systemClock }), listCredentialExpiries };
 };
 
 const openRolloutStateStore = (cluster: Cluster, { namespace, deployment }: OpenRollout): StateStore =>

@@ -1,7 +1,7 @@
 // Renders the live view of one rollout.
 
-import { findQueryGate } from '../../base/model/metric-spec.ts';
 import type { RolloutEntry } from '../../base/model/outcome.ts';
+import { findQueryGate } from '../../base/model/planned-metric.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../base/model/rollout.ts';
 import { formatRate, formatWeight } from '../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../base/util/units.ts';

@@ -8,6 +8,12 @@ import type { Clock } from '../../base/ports/clock.ts';
 import type { Workload } from '../../base/ports/workload.ts';
 import type { Ms } from '../../base/util/units.ts';
 
+interface Attempt {
+  readonly findings: readonly Finding[];
+  /** True if there is no error, but a scrape could still bring the first source of request counts. */
+  readonly lacksSource?: boolean;
+}
+
 interface WaitContext {
   readonly clock: Clock;
   readonly log: (entry: JournalEntry) => void;
@@ -26,7 +32,7 @@ const SCRAPE_POLL_MS: Ms = 5_000;
  * Retries the validation of the metrics while stable's pods are too new to have been scraped. Back-to-back releases
  * then need no manual re-run.
  */
-export const retryUntilNewPodsAreScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
+export const retryUntilNewPodsAreScraped = async <CheckResult extends Attempt>(
   validate: (now: Ms) => Promise<CheckResult>,
   { clock, log, signal }: WaitContext,
   oldestPodCreatedAt: Ms | null,
@@ -38,7 +44,8 @@ export const retryUntilNewPodsAreScraped = async <CheckResult extends { readonly
     const deadline = needsSecondScrape(result.findings)
       ? start + SECOND_SCRAPE_WAIT_MS
       : (oldestPodCreatedAt ?? 0) + NEW_POD_SCRAPE_WAIT_MS;
-    if (now >= deadline || !hasOnlyTransientErrors(result.findings)) return result;
+    const mayImprove = result.lacksSource === true || hasOnlyTransientErrors(result.findings);
+    if (now >= deadline || !mayImprove) return result;
     const text = `Waiting up to ${Math.ceil((deadline - now) / 1000)}s for the metrics provider to scrape stable's new pods`;
     if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
     await clock.sleepUntil(now + SCRAPE_POLL_MS, signal).catch(() => undefined);

@@ -2,17 +2,22 @@
 
 import type { ReportFinding } from '../../base/findings/finding.ts';
 import { formatMetricLocation } from '../../base/model/metric-label.ts';
-import type { EvidenceSpec, LatencySpec } from '../../base/model/metric-spec.ts';
+import type { EvidenceSpec, MetricSpec } from '../../base/model/metric-spec.ts';
+import type { PlannedCounter, PlannedLatency } from '../../base/model/planned-metric.ts';
+import { isFromPreset } from '../../base/model/planned-metric.ts';
 import type { BoundQuery, Sample } from '../../base/model/sample.ts';
+import { parseSeriesLabels } from '../../base/model/sample.ts';
 import type { MetricsProvider } from '../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../base/util/units.ts';
 import {
   calibrateMetric,
   computeRequestRate,
   filterSeriesByPod,
+  listRequestSeries,
   withoutProbesInHistory,
 } from '../../core/analysis/history.ts';
 import type { PlanInputs } from '../../core/rollout/plan.ts';
+import type { SeriesLabels } from '../queries/scope.ts';
 import { readMetricHistory } from './history.ts';
 import { withStableBaselineFailureRatio } from './preset-signals.ts';
 
@@ -29,20 +34,25 @@ export interface StableSamples {
   readonly current: readonly Sample[];
 }
 
-export const findMetricSample = (samples: readonly Sample[], { name }: EvidenceSpec): Sample | null =>
+export const findMetricSample = (samples: readonly Sample[], { name }: Pick<MetricSpec, 'name'>): Sample | null =>
   samples.find(({ metric }) => metric === name) ?? null;
 
 export const getStableSamplesForMetric = (
   { history, current }: StableSamples,
-  metric: EvidenceSpec,
+  metric: Pick<MetricSpec, 'name'>,
 ): Readonly<Record<keyof StableSamples, Sample | null>> => ({
   history: findMetricSample(history, metric),
   current: findMetricSample(current, metric),
 });
 
+export const listStableSeriesLabels = (samples: StableSamples, metric: EvidenceSpec): readonly SeriesLabels[] => {
+  const { history, current } = getStableSamplesForMetric(samples, metric);
+  return [history, current].flatMap(listRequestSeries).map(({ id }) => parseSeriesLabels(id));
+};
+
 export const withoutProbeTraffic = (
   { history, current }: StableSamples,
-  metrics: readonly EvidenceSpec[],
+  metrics: readonly PlannedCounter[],
 ): StableSamples => {
   const keepUserTraffic = (sample: Sample): Sample =>
     withoutProbesInHistory(sample, metrics.find(({ name }) => name === sample.metric)?.signals);
@@ -64,13 +74,13 @@ export const readStableSamples = async (
 };
 
 export const calibrateMetrics = (
-  metrics: readonly EvidenceSpec[],
+  metrics: readonly PlannedCounter[],
   { history, current }: StableSamples,
   canaryPods: number,
   isSticky: boolean,
   report: ReportFinding,
-): Pick<PlanInputs, 'calibrations'> & { readonly metrics: readonly EvidenceSpec[] } => {
-  const calibratedMetrics: EvidenceSpec[] = [];
+): Pick<PlanInputs, 'calibrations'> & { readonly metrics: readonly PlannedCounter[] } => {
+  const calibratedMetrics: PlannedCounter[] = [];
   const calibrations = new Map<string, PlanInputs['calibrations'][string]>();
   for (const metric of metrics) {
     const historySample = findMetricSample(history, metric);
@@ -82,7 +92,7 @@ export const calibrateMetrics = (
       historySample && filterSeriesByPod(historySample, (pod) => pod !== calibration.sickPod?.name);
     calibratedMetrics.push(withStableBaselineFailureRatio(metric, healthyHistory, bounds));
     calibrations.set(metric.name, calibration);
-    if (metric.gate !== undefined) continue;
+    if (metric.origin === 'query' || metric.origin === 'added') continue;
     if (calibration.history === null && !hasOnlyProbeTraffic(metric, history)) reportNoHistory(metric, report);
     if (metric.kind === 'latency' && calibration.latencyBounds.length === 0 && !hasMeanLatency(metric, current))
       reportMissingBuckets(metric, findMetricSample(current, metric), report);
@@ -91,22 +101,19 @@ export const calibrateMetrics = (
 };
 
 /** True if a preset's latency can be compared by its mean, which needs no bucket. */
-const hasMeanLatency = (metric: LatencySpec, current: StableSamples['current']): boolean => {
+const hasMeanLatency = (metric: PlannedLatency, current: StableSamples['current']): boolean => {
   const sample = findMetricSample(current, metric);
-  return (
-    metric.form !== undefined ||
-    (metric.signals !== undefined && sample?.kind === 'buckets' && sample.sums !== undefined)
-  );
+  return metric.form !== undefined || (isFromPreset(metric) && sample?.kind === 'buckets' && sample.sums !== undefined);
 };
 
 /**
  * True if all requests in stable's history for a preset's metric are health probes. The finding about missing history
  * is then omitted, because the low-traffic check already warns.
  */
-const hasOnlyProbeTraffic = (metric: EvidenceSpec, history: StableSamples['history']): boolean =>
+const hasOnlyProbeTraffic = (metric: PlannedCounter, history: StableSamples['history']): boolean =>
   metric.signals !== undefined && computeRequestRate(findMetricSample(history, metric)) === 0;
 
-const reportNoHistory = ({ name }: EvidenceSpec, report: ReportFinding): void =>
+const reportNoHistory = ({ name }: PlannedCounter, report: ReportFinding): void =>
   report('metrics-no-history', {
     where: formatMetricLocation(name),
     message:
@@ -115,7 +122,7 @@ const reportNoHistory = ({ name }: EvidenceSpec, report: ReportFinding): void =>
       'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
   });
 
-const reportMissingBuckets = ({ name }: EvidenceSpec, current: Sample | null, report: ReportFinding): void => {
+const reportMissingBuckets = ({ name }: PlannedCounter, current: Sample | null, report: ReportFinding): void => {
   const where = formatMetricLocation(name);
   if (current?.kind === 'error') {
     const message = `Stable's histogram could not be read: ${current.message}`;

@@ -12,7 +12,7 @@ import {
   readRouteFromLabels,
 } from '../../base/model/http-routes.ts';
 import { getMetricEntryName } from '../../base/model/metric-label.ts';
-import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../base/model/planned-metric.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../base/model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../base/model/signals.ts';
 import { findGrpcStatusLabel, isStatusCodeOrClass, isStatusLabel } from '../../base/promql/statuses.ts';
@@ -50,7 +50,7 @@ export const findStatusLabel = (series: readonly Labels[]): string | null =>
  * Returns the label that holds the pod name in a selector's series, or null if there is none. For Linkerd's inbound
  * proxy it is always `pod`, because that proxy counts each pod's requests, including health probes.
  */
-const findPodLabel = (selector: string): string | null =>
+export const findPodLabel = (selector: string): string | null =>
   /(\w+)=~"\{\{pods\}\}"/.exec(selector)?.[1] ?? (selector.includes('direction="inbound"') ? 'pod' : null);
 
 const sortRoutesByRequestCount = (series: readonly Series[], routeLabels: readonly string[]): readonly string[] =>
@@ -91,10 +91,10 @@ const selectProbesCountedAsRequests = (
  * requests are health probes. `history` is null if the metrics provider keeps none.
  */
 export const withDetectedLabelsAndProbes = (
-  metric: EvidenceSpec,
+  metric: PlannedCounter,
   { history, current }: { readonly history: Sample | null; readonly current: Sample | null },
   podProbes: readonly PodProbe[],
-): EvidenceSpec => {
+): PlannedCounter => {
   if (metric.signals === undefined) return metric;
   const usableHistory = listRequestSeries(history).length > 0 ? history : null;
   const series = listRequestSeries(usableHistory ?? current);
@@ -162,10 +162,10 @@ const estimatePrometheusScrapeInterval = (histories: readonly Sample[]): Ms => {
  * scraped directly.
  */
 export const withCountedScrapes = (
-  metric: EvidenceSpec,
+  metric: PlannedCounter,
   histories: readonly Sample[],
   directScrapes: NonNullable<Signals['directScrape']>['scrapeCounting'] | null,
-): EvidenceSpec => {
+): PlannedCounter => {
   const { signals } = metric;
   if (signals === undefined || signals.podLabel === null) return metric;
   const hasScrapeSeries = histories
@@ -184,7 +184,7 @@ export const withCountedScrapes = (
 };
 
 /** A preset's series can show that the app counts its probes, as podinfo's histogram does with `path="readyz"`. */
-export const withProvenProbes = (metric: EvidenceSpec, histories: readonly Sample[]): EvidenceSpec => {
+export const withProvenProbes = (metric: PlannedCounter, histories: readonly Sample[]): PlannedCounter => {
   if (!metric.signals?.areProbesAssumed) return metric;
   const hasProbeSeries = histories
     .filter((sample) => getMetricEntryName(sample.metric) === getMetricEntryName(metric.name))
@@ -199,10 +199,10 @@ export const withProvenProbes = (metric: EvidenceSpec, histories: readonly Sampl
  * latency bucket bounds, or null for the error rate.
  */
 export const withStableBaselineFailureRatio = (
-  metric: EvidenceSpec,
+  metric: PlannedCounter,
   history: Sample | null,
   bounds: readonly (number | null)[],
-): EvidenceSpec => {
+): PlannedCounter => {
   if (metric.signals === undefined || history === null) return metric;
   const baselineFailureRatios: number[] = [];
   for (const bound of bounds) {

@@ -17,7 +17,7 @@ import { DRY_RUN_TOKEN } from '../dry-run.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 
 interface CopiesInput {
-  readonly spec: Pick<Spec, 'metrics'>;
+  readonly spec: Pick<Spec, 'metrics' | 'providers' | 'skipsAnalysis'>;
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly signal: AbortSignal;
@@ -107,7 +107,8 @@ export const withScrapedCopies = async (
 ): Promise<Target> => {
   const { spec, workload } = input;
   const hasSecondService = workload.listServices(discoveryCache, request).some((name) => name !== target.service);
-  if (spec.metrics.length === 0 || !hasSecondService) return target;
+  const mayReadPrometheus = spec.metrics.length > 0 || (spec.providers.prometheus !== null && !spec.skipsAnalysis);
+  if (!mayReadPrometheus || !hasSecondService) return target;
   const cache = await withMonitorsAndQuotas(input, discoveryCache, target.namespace);
   const copies = workload.scrapedCopies?.(cache, request, target) ?? [];
   if (copies.length === 0) return target;

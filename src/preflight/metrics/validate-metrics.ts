@@ -1,49 +1,37 @@
-import { downgradeAllowedErrors, isListedInAllowInput } from '../../base/findings/allow.ts';
-import { collectFindings, type Finding, hasErrors, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
-import { METRIC_ALLOWANCES } from '../../base/findings/metric-allowances.ts';
+import { type Finding, hasErrors, reportTo } from '../../base/findings/finding.ts';
 import type { ObjectCache } from '../../base/kube/objects.ts';
 import { listPodProbes, type PodProbe } from '../../base/kube/pod-probes.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
-import { formatMetricLocation } from '../../base/model/metric-label.ts';
-import type { EvidenceSpec, MetricSpec } from '../../base/model/metric-spec.ts';
-import { MIN_REQUESTS_FOR_QUERY } from '../../base/model/query-gate.ts';
-import { type BoundQuery, parseSeriesLabels, type Sample } from '../../base/model/sample.ts';
+import type { MetricSpec } from '../../base/model/metric-spec.ts';
+import type { PlannedCounter, PlannedMetric } from '../../base/model/planned-metric.ts';
+import type { BoundQuery, Sample } from '../../base/model/sample.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { hasStickySessions } from '../../base/model/sticky.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { DataPlane } from '../../base/ports/data-plane.ts';
-import type { MetricsProvider } from '../../base/ports/metrics-provider.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import type { Preset } from '../../base/ports/preset.ts';
 import type { Workload } from '../../base/ports/workload.ts';
-import { type Ms, ok, problem } from '../../base/util/units.ts';
-import {
-  checkMultiWorkerCounters,
-  checkStableFailures,
-  checkTrafficIsSufficient,
-  findNonCounterSelectorKey,
-  listRequestSeries,
-} from '../../core/analysis/history.ts';
+import { ALL_TRAFFIC, type Ms } from '../../base/util/units.ts';
 import type { PlanInputs } from '../../core/rollout/plan.ts';
 import { bindMetricQueries } from '../../core/rollout/rehearsal.ts';
-import { checkAndPlanQueries, DEFAULT_WINDOW_MS, findCounterMetric } from '../queries/check.ts';
-import { withCountedWork } from '../queries/counted-work.ts';
-import { isReplacement, planHangDetection } from '../queries/hang-detection.ts';
-import type { SeriesLabels } from '../queries/scope.ts';
-import { createSeriesLookupBySelector } from './app-counters.ts';
+import { DEFAULT_WINDOW_MS } from '../queries/check.ts';
+import { addSources, canAddSources, hasMetricsList, withoutCeilingNearStable } from './add-sources.ts';
 import { findOldestStablePodCreationTime, retryUntilNewPodsAreScraped } from './await-scrapes.ts';
 import {
   calibrateMetrics,
-  findMetricSample,
   getStableSamplesForMetric,
   readStableSamples,
   type StableSamples,
   withoutProbeTraffic,
 } from './calibrate-metrics.ts';
+import type { StableReader } from './find-source.ts';
+import { findSource } from './find-source.ts';
+import { checkListedMetrics, checkOwnSelectors, checkUnusableMetrics } from './listed-metrics.ts';
 import { detectMetricsGaps } from './preset-gaps.ts';
 import { withCountedScrapes, withDetectedLabelsAndProbes, withProvenProbes } from './preset-signals.ts';
-import { type MetricProbe, resolvePresets } from './presets.ts';
-import { recordIdleHistory } from './watch-users.ts';
+import { checkStableHasUsers } from './watch-users.ts';
 
 export interface MetricsCheckInput {
   readonly spec: Spec;
@@ -63,7 +51,7 @@ export interface MetricsCheckInput {
 export type MetricsCheckResult = Pick<
   PlanInputs,
   'metrics' | 'calibrations' | 'scrapeIntervalMs' | 'counterIntervalMs' | 'minPollIntervalMs' | 'directScrape'
-> & { readonly findings: readonly Finding[] };
+> & { readonly findings: readonly Finding[]; readonly lacksSource?: boolean };
 
 /** The default time between metric polls. Querying Prometheus more often would return no newer data. */
 const DEFAULT_METRICS_POLL_MS: Ms = 5_000;
@@ -78,8 +66,8 @@ const EMPTY_METRICS_RESULT: MetricsCheckResult = {
 };
 
 /**
- * Resolves presets to metrics, runs each query against stable, and calibrates the canary analysis from stable's
- * history.
+ * Checks the team's metrics against stable, adds the other sources that the run can reach, and calibrates the canary
+ * analysis from stable's history.
  */
 export const validateMetrics = async (
   input: MetricsCheckInput,
@@ -101,132 +89,123 @@ const validateMetricsOnce = async (
   target: Target,
   cache: ObjectCache,
 ): Promise<MetricsCheckResult> => {
-  const { provider, spec, signal } = input;
-  if (provider === null || spec.metrics.length === 0) return EMPTY_METRICS_RESULT;
-  const bindToStable = (metrics: readonly MetricSpec[], minWindowMs = DEFAULT_WINDOW_MS): readonly BoundQuery[] =>
+  const { provider, spec } = input;
+  if (provider === null) return EMPTY_METRICS_RESULT;
+  const reader = createStableReader(input, provider, target, cache);
+
+  const list = await checkListedMetrics(reader);
+  const findings = [...list.findings];
+  if (hasErrors(findings))
+    return { ...EMPTY_METRICS_RESULT, ...pickIntervals(list.check, []), metrics: list.listed, findings };
+
+  // Flagger and Argo Rollouts have an analysis of their own.
+  const search = { spec, target, ...list, findSource: findSource.bind(null, reader) };
+  const added = input.hasController ? { metrics: [], checks: [] } : await addSources(search);
+  const metrics = [...list.listed, ...added.metrics];
+  findings.push(...checkUnusableMetrics(spec, list.unusable, metrics));
+  if (metrics.length === 0) {
+    const lacksSource = !hasMetricsList(spec) && spec.providers.prometheus !== null && canAddSources(search);
+    return { ...EMPTY_METRICS_RESULT, findings, lacksSource };
+  }
+
+  const calibrated = await calibrateWithHistory(reader, metrics, findings);
+  return { ...calibrated, ...pickIntervals(list.check, added.checks), findings };
+};
+
+/** The team's metrics set the pace of the steps, so that an added source does not slow a release down. */
+const pickIntervals = (listed: ProviderCheckResult | null, added: readonly ProviderCheckResult[]) => {
+  const [slowest] = added.toSorted((a, b) => (b.scrapeIntervalMs ?? 0) - (a.scrapeIntervalMs ?? 0));
+  const check = listed ?? slowest ?? EMPTY_METRICS_RESULT;
+  const { scrapeIntervalMs, counterIntervalMs = null, minPollIntervalMs } = check;
+  return { scrapeIntervalMs, counterIntervalMs, minPollIntervalMs };
+};
+
+const createStableReader = (
+  input: MetricsCheckInput,
+  provider: MetricsProvider,
+  target: Target,
+  cache: ObjectCache,
+): StableReader => {
+  const bind: StableReader['bind'] = (metrics, minWindowMs = DEFAULT_WINDOW_MS) =>
     buildStableQueries(input, target, cache, metrics, minWindowMs);
-  const lookUpSeries = createSeriesLookupBySelector(provider, bindToStable, input);
-  const presets = adaptPresetsToRoutes(input, target, cache);
-  const probeMetric: MetricProbe = async (metric) => {
-    const { findings } = await provider.check(bindToStable([metric]), signal);
-    const error = findings.find(({ severity }) => severity === 'error');
-    return error === undefined ? ok(true) : problem(error);
+  const probePaths = listStableProbes(input, target, cache).flatMap(({ path }) => path ?? []);
+  const bindWithProbePaths: StableReader['bindWithProbePaths'] = (metrics) =>
+    bind(metrics).map((query) => (query.probePaths === undefined ? query : { ...query, probePaths }));
+
+  const samplesByQuery = new Map<string, StableSamples>();
+  const readSamples: StableReader['readSamples'] = async (metrics) => {
+    const queries = bindWithProbePaths(metrics);
+    // The same series give the same history, whatever pre-flight has learned about the metric in between.
+    const toKey = ({ source: _, ...query }: BoundQuery): string => JSON.stringify(query);
+    const unread = queries.filter((query) => !samplesByQuery.has(toKey(query)));
+    const { history, current } = await readStableSamples(input, provider, unread);
+    for (const query of unread) {
+      const isOwn = ({ metric }: Sample): boolean => metric === query.metric;
+      samplesByQuery.set(toKey(query), { history: history.filter(isOwn), current: current.filter(isOwn) });
+    }
+    const samples = queries.flatMap((query) => samplesByQuery.get(toKey(query)) ?? []);
+    return { history: samples.flatMap((each) => each.history), current: samples.flatMap((each) => each.current) };
   };
-  const resolution = await resolvePresets(spec.metrics, presets, target, probeMetric, lookUpSeries);
-  const { allow } = spec.clusterOptions;
-  if (hasErrors(downgradeAllowedErrors(resolution.findings, allow)))
-    return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
+  const presets = adaptPresetsToRoutes(input, target, cache);
+  return { input, provider, target, cache, presets, bind, bindWithProbePaths, readSamples };
+};
+
+/** Learns from stable's history how to read each metric's series, and how much they vary. */
+const calibrateWithHistory = async (
+  reader: StableReader,
+  metrics: readonly PlannedMetric[],
+  findings: Finding[],
+): Promise<Pick<MetricsCheckResult, 'metrics' | 'calibrations' | 'directScrape'>> => {
+  const { input, provider, target, cache } = reader;
+  const { spec, workload, signal } = input;
+  const counters = metrics.flatMap((metric) => (metric.kind === 'measured' ? (metric.replacement ?? []) : metric));
+  const [samples, ahead] = await Promise.all([
+    reader.readSamples(counters),
+    provider.enableDirectScrape?.(reader.bindWithProbePaths(counters), signal),
+  ]);
+
+  const classifyDirectScrapes = ({ name, source }: PlannedCounter): 'not-counted' | 'maybe' | null => {
+    if (ahead?.metricsIgnoringScrapes.includes(name)) return 'not-counted';
+    return ahead?.metrics.includes(name) || source === 'pods' || spec.providers.podScrape !== null ? 'maybe' : null;
+  };
   const probes = listStableProbes(input, target, cache);
-  const { metrics, providerCheck } = await checkAndPlanQueries(input, provider, resolution.metrics, bindToStable, {
-    target,
-    pods: input.workload.listPods(cache, target, 'stable'),
-    listSeries: async (selector) => (await lookUpSeries(selector)).map(({ id }) => parseSeriesLabels(id)),
-    canHoldWeight: input.hasController !== true,
-    hasGeneratedLoad: spec.load !== undefined,
-  });
-  const queries = bindToStable(metrics.map((metric) => findCounterMetric(metric) ?? metric)).map((query) =>
-    query.probePaths === undefined ? query : { ...query, probePaths: probes.flatMap(({ path }) => path ?? []) },
-  );
-  const { scrapeIntervalMs, counterIntervalMs = null, minPollIntervalMs } = providerCheck;
-  // Informational findings are reported only for the user's own metrics, because a preset's selectors are known to be
-  // correct.
-  const customMetricNames = spec.metrics.filter(({ kind }) => kind !== 'preset').map(({ name }) => name);
-  const notices = spec.command === 'plan' ? (providerCheck.planNotes ?? []) : [];
-  const downgradeIfDryRun = createErrorDowngraderForDryRunMetrics(spec, resolution.metrics);
-  const isScaledToZero = input.workload.isAsleep?.(cache, target, 'stable') === true;
-  const providerFindings = isScaledToZero
-    ? providerCheck.findings.map(downgradeMissingMetricError)
-    : providerCheck.findings;
-  const findings = [
-    ...downgradeAllowedErrors([...resolution.findings, ...providerFindings.map(downgradeIfDryRun)], allow),
-    ...notices.filter(({ where }) => customMetricNames.some((name) => where === formatMetricLocation(name))),
-  ];
+  const readable = counters
+    .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(samples, metric), probes))
+    .map((metric) => withProvenProbes(metric, samples.history))
+    .map((metric) => withCountedScrapes(metric, samples.history, classifyDirectScrapes(metric)));
+  const userSamples = withoutProbeTraffic(samples, readable);
+
   // The analysis is calibrated for the canary's size at the first step. The canary has the fewest pods then, so
   // differences between individual pods affect its metrics most.
-  const stablePods = input.workload.observe(cache, target).stable?.replicas ?? 1;
-  const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
-  const result = {
-    metrics: metrics.map(withoutPreflightOnlyMetricFields),
-    scrapeIntervalMs,
-    counterIntervalMs,
-    minPollIntervalMs,
-  };
-  if (hasErrors(findings)) return { ...result, calibrations: {}, findings };
-  const [stableSamples, ahead] = await Promise.all([
-    readStableSamples(input, provider, queries),
-    provider.enableDirectScrape?.(queries, signal),
-  ]);
-  const classifyDirectScrapes = ({ name }: MetricSpec): 'not-counted' | 'maybe' | null => {
-    if (ahead?.metricsIgnoringScrapes.includes(name)) return 'not-counted';
-    return ahead?.metrics.includes(name) || spec.providers.podScrape !== null ? 'maybe' : null;
-  };
-  const markedMetrics = withCountedWork(metrics, {
-    target,
-    listSeries: (metric) => listStableSeriesLabels(stableSamples, metric),
-    mayDetectHangs: spec.load === undefined,
-  });
-  const comparativeMetrics = markedMetrics
-    .flatMap((metric) => findCounterMetric(metric) ?? [])
-    .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes))
-    .map((metric) => withProvenProbes(metric, stableSamples.history))
-    .map((metric) => withCountedScrapes(metric, stableSamples.history, classifyDirectScrapes(metric)));
-  const userSamples = withoutProbeTraffic(stableSamples, comparativeMetrics);
+  const stablePods = workload.observe(cache, target).stable?.replicas ?? 1;
+  const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / ALL_TRAFFIC) * stablePods));
   const calibration = calibrateMetrics(
-    comparativeMetrics,
+    readable,
     userSamples,
     canaryPods,
     hasStickySessions(target),
     reportTo(findings),
   );
-  const selectorProblems = collectFindings((report) => {
-    for (const metric of comparativeMetrics.filter(({ gate }) => gate === undefined))
-      checkSelectorsAgainstHistory(spec, metric, stableSamples, customMetricNames.includes(metric.name), report);
-  });
-  const workerFindings = collectFindings((report) => {
-    for (const metric of comparativeMetrics)
-      checkMultiWorkerCounters(
-        formatMetricLocation(metric.name),
-        findMetricSample(stableSamples.history, metric),
-        report,
-      );
-  });
-  const waitingMetrics = comparativeMetrics.filter(
-    (metric) => !isReplacement(metrics, metric) && doesMetricWaitForUsers(spec, metric),
-  );
-  const watchedHistory = await watchScrapedPods(input, waitingMetrics[0], queries, stableSamples);
-  const lowTrafficFindings = collectFindings((report) => {
-    for (const metric of waitingMetrics) {
-      const history = watchedHistory ?? findMetricSample(userSamples.history, metric);
-      checkTrafficIsSufficient(
-        formatMetricLocation(metric.name),
-        history,
-        withRequestMinimum(spec, metric),
-        report,
-        metric.signals,
-      );
-    }
-  });
-  findings.push(...downgradeAllowedErrors(selectorProblems.map(downgradeIfDryRun), allow));
-  findings.push(...workerFindings.slice(0, 1));
-  // All metrics count the same requests, so low traffic is reported only once.
-  if (!hasErrors(selectorProblems)) findings.push(...lowTrafficFindings.slice(0, 1));
-  const plannedMetrics = await planHangDetection(metrics, calibration, {
-    presets: input.hasController ? [] : presets,
-    target,
-    probe: probeMetric,
-  });
-  return {
-    ...result,
-    ...calibration,
-    metrics: plannedMetrics.map(withoutPreflightOnlyMetricFields),
-    directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
-    findings,
-  };
-};
 
-const listStableSeriesLabels = (samples: StableSamples, metric: EvidenceSpec): readonly SeriesLabels[] => {
-  const { history, current } = getStableSamplesForMetric(samples, metric);
-  return [history, current].flatMap(listRequestSeries).map(({ id }) => parseSeriesLabels(id));
+  const selectorFindings = checkOwnSelectors(spec, readable, samples);
+  findings.push(...selectorFindings);
+  if (!hasErrors(selectorFindings)) {
+    const counted = readable.filter(({ name }) =>
+      metrics.some((each) => each.name === name && each.kind !== 'measured'),
+    );
+    findings.push(...(await checkStableHasUsers(reader, counted, samples, userSamples)));
+  }
+
+  const withCalibration = (metric: PlannedMetric): PlannedMetric => {
+    const calibrated = calibration.metrics.find(({ name }) => name === metric.name);
+    if (calibrated === undefined) return metric;
+    return metric.kind === 'measured' ? { ...metric, replacement: calibrated } : withoutCeilingNearStable(calibrated);
+  };
+  return {
+    metrics: metrics.map(withCalibration),
+    calibrations: calibration.calibrations,
+    directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
+  };
 };
 
 /** Lists stable's probes. Those of a sidecar have no path, because only history shows whether they reach the app. */
@@ -269,96 +248,4 @@ const buildStableQueries = (
     const metric = metrics.find(({ name }) => name === query.metric);
     return query.kind === 'measured' && metric?.kind === 'measured' ? { ...query, thresholds: metric } : query;
   });
-};
-
-/** `min-requests` does not apply to a query. */
-const withRequestMinimum = (spec: Spec, { gate }: EvidenceSpec): Spec => {
-  const { isMinRequestsPerStep: _, ...analysis } = spec.analysis;
-  return gate === undefined ? spec : { ...spec, analysis: { ...analysis, minRequests: MIN_REQUESTS_FOR_QUERY } };
-};
-
-/**
- * Downgrades a missing metric to a warning. Stable has no series while it is scaled to zero, and that must not reject
- * the release.
- */
-const downgradeMissingMetricError = (metricFinding: Finding): Finding => {
-  if (metricFinding.code !== 'metric-not-found') return metricFinding;
-  const advice = 'Stable is scaled to zero because it has no traffic, so the metric could not be tested.';
-  return { ...metricFinding, severity: 'warning', advice };
-};
-
-/**
- * Returns a function that turns errors about misleading selectors into warnings, for metrics with `dry-run`. Those
- * metrics never affect the verdict, and the user may be experimenting.
- */
-const createErrorDowngraderForDryRunMetrics = (
-  { analysis }: Spec,
-  metrics: readonly MetricSpec[],
-): ((metricFinding: Finding) => Finding) => {
-  const dryRunLocations = metrics
-    .filter(({ dryRun }) => dryRun || analysis.mode === 'dry-run')
-    .map(({ name }) => formatMetricLocation(name));
-  const isMisleadingSelector = ({ allow }: Finding): boolean =>
-    Object.values(METRIC_ALLOWANCES).some((allowance) => allowance === allow);
-  return (metricFinding) =>
-    isMisleadingSelector(metricFinding) && dryRunLocations.includes(metricFinding.where)
-      ? { ...metricFinding, severity: 'warning' }
-      : metricFinding;
-};
-
-/**
- * Checks a metric's selectors against stable's data. They must select counters rather than gauges, and `failures` must
- * not match nearly all of stable's requests.
- */
-const checkSelectorsAgainstHistory = (
-  { command }: Spec,
-  metric: EvidenceSpec,
-  { history, current }: StableSamples,
-  isCustomMetric: boolean,
-  report: ReportFinding,
-): void => {
-  const where = formatMetricLocation(metric.name);
-  const historySample = findMetricSample(history, metric);
-  const key = findNonCounterSelectorKey(historySample);
-  if (key !== null) {
-    const message = `\`${key}\` does not select counters. Stable's series dropped repeatedly to values well above 0 in the last 15 minutes, like a gauge or a recorded rate.`;
-    const advice =
-      'Select the raw counters, or use `query` for this value. If a pod runs several worker processes with separate counters, expose their sum (multiprocess mode).';
-    report('counter-is-gauge', { where, message, advice, allow: METRIC_ALLOWANCES.gauge });
-  } else if (isCustomMetric) {
-    const sample = historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric);
-    // For `command: rollback`, this finding is only a warning, because stable may really be failing every request.
-    const overrides = command === 'rollback' ? ({ severity: 'warning' } as const) : {};
-    checkStableFailures(where, sample, (rule, details) => report(rule, { ...details, ...overrides }));
-  }
-};
-
-const doesMetricWaitForUsers = ({ analysis }: Spec, { dryRun, onNoData }: EvidenceSpec): boolean =>
-  !dryRun && analysis.mode !== 'dry-run' && onNoData !== 'ignore';
-
-/** Returns a short history if directly scraped pods have no users. A rollback is never delayed for this. */
-const watchScrapedPods = async (
-  { spec, provider, clock, log, signal }: MetricsCheckInput,
-  metric: EvidenceSpec | undefined,
-  queries: readonly BoundQuery[],
-  samples: StableSamples,
-): Promise<Sample | null> => {
-  if (metric === undefined || provider === null || clock === undefined || log === undefined) return null;
-  if (spec.providers.podScrape === null && spec.providers.routerScrape === null) return null;
-  if (spec.command === 'rollback' || isListedInAllowInput('metrics-low-traffic', spec.clusterOptions.allow))
-    return null;
-  const { history, current } = getStableSamplesForMetric(samples, metric);
-  if (history?.kind !== 'no-data' || current === null) return null;
-  const metricQueries = queries.filter((query) => query.metric === metric.name);
-  const scrape = async (): Promise<Sample | undefined> =>
-    (await provider.sample(metricQueries, clock.now(), clock.now(), signal))[0];
-  return recordIdleHistory({ clock, log, signal, scrape }, current, metric.signals);
-};
-
-/** Removes the fields that only pre-flight needs, and that are not saved in the plan. */
-const withoutPreflightOnlyMetricFields = (metric: MetricSpec): MetricSpec => {
-  const { disabledChecks: _checks, ...planned } = metric;
-  if (planned.kind !== 'measured') return planned;
-  const { suspectedMistakes: _mistakes, ...rest } = planned;
-  return rest;
 };

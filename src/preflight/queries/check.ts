@@ -9,8 +9,7 @@ import {
   toYamlSnippet,
 } from '../../base/findings/finding.ts';
 import { formatMetricLocation } from '../../base/model/metric-label.ts';
-import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
-import { findQueryGate, isPromqlMetric, type MetricSpec } from '../../base/model/metric-spec.ts';
+import { type EvidenceSpec, isPromqlMetric, type MetricSpec } from '../../base/model/metric-spec.ts';
 import { describeQueryFlaw } from '../../base/model/query-value.ts';
 import type { BoundQuery } from '../../base/model/sample.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -41,8 +40,8 @@ const adaptQueryFindings = (
 ): readonly Finding[] => {
   let findings = [...providerFindings];
   for (const metric of metrics) {
-    const gate = findQueryGate(metric);
-    if (gate === null) continue;
+    const gate = metric.kind === 'measured' ? metric : metric.gate;
+    if (gate === undefined) continue;
     const where = formatMetricLocation(metric.name);
     const isRecognised = metric.kind !== 'measured';
     if (isRecognised)

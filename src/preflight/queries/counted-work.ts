@@ -1,8 +1,7 @@
-// Determines what the user's own selectors count, and chooses the metric whose counts must follow the weight.
+// Determines what the team's own selectors count.
 
 import { detectRouteLabels, isProbeRoute } from '../../base/model/http-routes.ts';
-import type { EvidenceSpec } from '../../base/model/metric-spec.ts';
-import { isCheckingWork, type MetricSpec } from '../../base/model/metric-spec.ts';
+import type { MetricRole } from '../../base/model/planned-metric.ts';
 import type { Target } from '../../base/model/target.ts';
 import { hasVersionPlaceholder, listExpressionSelectors, parsePromql } from '../../base/promql/expression.ts';
 import { isJobCounterName } from '../metrics/job-counters.ts';
@@ -49,19 +48,7 @@ export const countsJobs = (selector: string, target: Target): boolean => {
   return JOB_METRIC.test(name) || (isJobCounterName(name) && !/request|response/.test(name));
 };
 
-interface WorkContext {
-  readonly target: Target;
-  readonly listSeries: (metric: EvidenceSpec) => readonly SeriesLabels[];
-  /** False if hangs must not be detected, as with generated load that the user's selectors may count. */
-  readonly mayDetectHangs: boolean;
-}
-
-type CountedWork = NonNullable<EvidenceSpec['countedWork']>;
-
-const classifyWork = (metric: EvidenceSpec, { target, listSeries, mayDetectHangs }: WorkContext): CountedWork => {
-  if (metric.provider !== undefined) return 'other';
-  const selector = metric.kind === 'counted' ? metric.requests : metric.histogram;
-  const series = listSeries(metric);
+export const classifyWork = (selector: string, series: readonly SeriesLabels[], target: Target): MetricRole['work'] => {
   // A good version may count the requests of some routes under others.
   const routeLabels = detectRouteLabels(series);
   const selectsSomeRoutes = listExpressionSelectors(parsePromql(selector))[0]?.matchers.some(
@@ -69,30 +56,5 @@ const classifyWork = (metric: EvidenceSpec, { target, listSeries, mayDetectHangs
   );
   // A worker's counter often has a `status` label too, but not with HTTP statuses.
   if (countsJobs(selector, target) && findStatusLabel(series) === null) return 'jobs';
-  return mayDetectHangs && !selectsSomeRoutes && countsIncomingRequests(selector, series, target)
-    ? 'requests'
-    : 'other';
-};
-
-/**
- * Marks the user's counter that is compared with the weight, unless a preset or a recognised query has that task.
- * Requests and jobs come before other counts, and an error metric before a histogram.
- */
-export const withCountedWork = (metrics: readonly MetricSpec[], context: WorkContext): readonly MetricSpec[] => {
-  const deciding = metrics.filter((metric) => metric.kind !== 'measured').filter(({ dryRun }) => !dryRun);
-  if (deciding.some(isCheckingWork)) return metrics;
-  // The user has turned `unanswered` off on each metric with `signals`.
-  const mayDetectHangs = context.mayDetectHangs && deciding.every(({ signals }) => signals === undefined);
-  const [chosen] = deciding
-    .filter(({ signals, disabledChecks }) => signals === undefined && !disabledChecks?.includes('unanswered'))
-    .map((metric) => ({ metric, countedWork: classifyWork(metric, { ...context, mayDetectHangs }) }))
-    .filter(({ metric, countedWork }) => metric.gate === undefined || countedWork === 'jobs')
-    .sort(
-      (a, b) =>
-        Number(a.countedWork === 'other') - Number(b.countedWork === 'other') ||
-        Number(a.metric.kind === 'latency') - Number(b.metric.kind === 'latency'),
-    );
-  return metrics.map((metric) =>
-    metric === chosen?.metric ? { ...chosen.metric, countedWork: chosen.countedWork } : metric,
-  );
+  return !selectsSomeRoutes && countsIncomingRequests(selector, series, target) ? 'requests' : 'other';
 };

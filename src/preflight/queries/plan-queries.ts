@@ -10,7 +10,7 @@ import {
   queryGateSchema,
 } from '../../base/model/query-gate.ts';
 import { scaleStatistic } from '../../base/model/query-value.ts';
-import { QUERY_SIGNALS, SIGNALS } from '../../base/model/signals.ts';
+import { listChecksOffForOwnMetric } from '../../base/model/signals.ts';
 import { type RecognisedQuery, recogniseQuery } from '../../base/promql/recognise.ts';
 import { listQuerySelectors } from '../../base/promql/selectors.ts';
 import { isAlwaysWithin } from '../../base/promql/value-range.ts';
@@ -70,9 +70,7 @@ const buildCounterMetric = (
   const signals = {
     ...EMPTY_SIGNALS,
     podLabel: isSidecarMetric(requests) ? null : findStablePodLabel(series, context),
-    disabledChecks: SIGNALS.filter(
-      (signal) => !QUERY_SIGNALS.includes(signal) || metric.disabledChecks?.includes(signal),
-    ),
+    disabledChecks: listChecksOffForOwnMetric(metric.disabledChecks),
   };
   const common = {
     ...{ name, onNoData, dryRun, replicaLabels, ceiling: null, floor: null, slo: null },

@@ -3,8 +3,8 @@ import { DEPLOYMENT, type Permission } from '../../base/kube/objects.ts';
 import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { ReleaseNote } from '../../base/model/controller-note.ts';
 import { formatMetricLocation } from '../../base/model/metric-label.ts';
-import type { MetricSpec } from '../../base/model/metric-spec.ts';
 import { canQuerySeparateVersions, findPlaceholders } from '../../base/model/placeholders.ts';
+import type { PlannedMetric } from '../../base/model/planned-metric.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { Target } from '../../base/model/target.ts';
 import { formatWeight } from '../../base/util/format.ts';
@@ -55,14 +55,14 @@ export const explainUnreachableUntilWeight = (
   return `${formatWeight(until.weight)} is not a weight of ${formatObjectRef(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
 };
 
-const getMainMetricQuery = (metric: MetricSpec): string => {
+const getMainMetricQuery = (metric: PlannedMetric): string => {
   if (metric.kind === 'counted') return metric.requests;
   if (metric.kind === 'latency') return metric.histogram;
   return metric.query;
 };
 
 const checkMetricSeparatesVersions = (
-  metric: MetricSpec,
+  metric: PlannedMetric,
   target: Target,
   snapshot: ControllerPoll,
   report: ReportFinding,

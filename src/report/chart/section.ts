@@ -2,7 +2,7 @@
 
 import type { MetricState } from '../../base/model/metric.ts';
 import { getMetricLabel, isOnlyPresetMetricOfKind } from '../../base/model/metric-label.ts';
-import type { LatencySpec, MetricSpec } from '../../base/model/metric-spec.ts';
+import type { PlannedLatency, PlannedMetric } from '../../base/model/planned-metric.ts';
 import type { QueryGate, ValueUnit } from '../../base/model/query-gate.ts';
 import { getQueryScope, isMetricInUse } from '../../base/model/query-value.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
@@ -34,7 +34,7 @@ interface Quantity {
 }
 
 interface MetricChart extends Pick<LineChart, 'title' | 'lines' | 'isNear100Percent'> {
-  readonly spec: MetricSpec;
+  readonly spec: PlannedMetric;
 }
 
 const computeFailurePercent = ({ failures, count }: TimelineSlot): number => 100 * Math.min(1, failures / count);
@@ -52,7 +52,7 @@ const buildShareQuantity = (label: string, ceiling: number | null): Quantity => 
  * The mean is preferred, because it is exact even if every request falls into the histogram's first bucket. A ceiling
  * limits the share of slow requests, so that share is drawn with it.
  */
-const selectLatencyQuantity = (spec: LatencySpec, { streams, timeline }: MetricState): Quantity => {
+const selectLatencyQuantity = (spec: PlannedLatency, { streams, timeline }: MetricState): Quantity => {
   const bound = streams[0]?.latencyBound ?? null;
   const unit = toSafeUnit(spec.unit);
   const ceiling = bound === spec.bound ? spec.ceiling : null;
@@ -85,11 +85,11 @@ const buildQueryQuantity = ({ valueUnit, unit, min, max, flaw }: QueryGate, name
   };
 };
 
-const selectQuantity = (specs: readonly MetricSpec[], spec: MetricSpec, state: MetricState): Quantity => {
+const selectQuantity = (specs: readonly PlannedMetric[], spec: PlannedMetric, state: MetricState): Quantity => {
   const label = getMetricLabel(specs, spec.name);
   const name = isSafeInChartTitle(label) ? label : `metric ${specs.indexOf(spec) + 1}`;
   if (spec.kind === 'measured') return buildQueryQuantity(spec, name);
-  if (spec.gate !== undefined) return buildQueryQuantity(spec.gate, name);
+  if (spec.judge !== 'comparison') return buildQueryQuantity(spec.gate, name);
   const quantity =
     spec.kind === 'latency' ? selectLatencyQuantity(spec, state) : buildShareQuantity('Error rate', spec.ceiling);
   return isOnlyPresetMetricOfKind(specs, spec.name) ? quantity : { ...quantity, label: `${quantity.label} · ${name}` };

@@ -1,7 +1,7 @@
 import type { EvidenceStream, RequestCounts } from '../../../src/base/model/evidence.ts';
 import type { MetricVerdict } from '../../../src/base/model/metric.ts';
-import type { EvidenceSpec } from '../../../src/base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/base/model/plan.ts';
+import type { PlannedCounter } from '../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { findObviousFailure } from '../../../src/core/analysis/comparison/backstop.ts';
 import {
@@ -27,6 +27,7 @@ import {
   recordFailureBurstsOfTestedVersion,
 } from '../../../src/core/analysis/service/overdispersion.ts';
 import { isStepClockStopped } from '../../../src/core/rollout/machine/step-gate.ts';
+import { OWN_COUNTER_ROLE } from '../../fakes/metric-roles.ts';
 import {
   getSimulatedStepWeight,
   SIMULATED_STEP_SECONDS,
@@ -46,7 +47,8 @@ const MIN_REQUESTS = 20;
 /** The seconds for which suspicious evidence may extend steps in total, and for which a step may lack requests. */
 const MAX_HOLD_SECONDS = 300;
 
-export const SIMULATED_ERROR_METRIC: EvidenceSpec = {
+export const SIMULATED_ERROR_METRIC: PlannedCounter = {
+  ...OWN_COUNTER_ROLE,
   kind: 'counted',
   name: 'errors',
   requests: 'requests',

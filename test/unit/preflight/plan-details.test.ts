@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ObjectCache } from '../../../src/base/kube/objects.ts';
-import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../src/base/model/planned-metric.ts';
 import type { BoundQuery, Sample } from '../../../src/base/model/sample.ts';
 import type { MetricsProvider } from '../../../src/base/ports/metrics-provider.ts';
 import { buildPlanDetails, type PlanDetailsInput } from '../../../src/preflight/plan-details.ts';
@@ -42,7 +42,7 @@ const buildPlanDetailsInput = (changes: Partial<PlanDetailsInput> = {}): PlanDet
 });
 
 const buildReadyResult = (
-  metrics: readonly MetricSpec[] = [COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC],
+  metrics: readonly PlannedMetric[] = [COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC],
 ): Extract<PreflightResult, { kind: 'ready' }> => ({
   kind: 'ready',
   plan: buildSplitRoutePlan({ metrics }),

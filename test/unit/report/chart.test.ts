@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { MetricState } from '../../../src/base/model/metric.ts';
-import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import {
   addWeightChange,
@@ -27,7 +27,7 @@ const atMinute = (minute: number): number => toEpochMs('10:00:00') + minute * 60
 const OPTIONS = { now: atMinute(6), journal: [], pods: [], showsPodLogs: false };
 
 interface Release {
-  readonly specs?: readonly MetricSpec[];
+  readonly specs?: readonly PlannedMetric[];
   /** The periods with data, in minutes. */
   readonly periods?: readonly (readonly [from: number, to: number])[];
   /** The canary's latency in seconds, or its value of a `query`. Stable has half of it. */
@@ -35,7 +35,7 @@ interface Release {
 }
 
 /** Records a scrape every 15s, in which the canary fails 2% of its requests and stable 1%. */
-const recordMetric = (spec: MetricSpec, { periods = [[0, 6]], value = 0.08 }: Release): MetricState => {
+const recordMetric = (spec: PlannedMetric, { periods = [[0, 6]], value = 0.08 }: Release): MetricState => {
   let state = createMetricState(spec.name, [spec.kind === 'latency' ? 0.1 : null]);
   for (const [start, end] of periods) {
     for (let from = atMinute(start); from < atMinute(end); from += 15_000) {

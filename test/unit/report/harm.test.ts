@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../src/base/model/planned-metric.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { describeUserImpact } from '../../../src/report/harm.ts';
 import { toPlainText } from '../../../src/report/inline.ts';
@@ -10,7 +10,7 @@ test.each([
   { probes: [], mentionsProbes: false },
 ])('the impact mentions probes only if the metric counts them ($mentionsProbes)', ({ probes, mentionsProbes }) => {
   const { plan } = rolledBackRollout;
-  const metrics = plan.metrics.map((spec) => ({ ...spec, signals: { probes } }) as unknown as MetricSpec);
+  const metrics = plan.metrics.map((spec) => ({ ...spec, signals: { probes } }) as unknown as PlannedMetric);
 
   const impact = describeUserImpact({ ...rolledBackRollout, plan: { ...plan, metrics } });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../src/base/model/planned-metric.ts';
 import type { Target } from '../../../src/base/model/target.ts';
 import { hasSyntaxError, parseSyntaxTree } from '../../../src/base/promql/tree.ts';
 import { buildPastableQueries } from '../../../src/report/queries.ts';
@@ -37,7 +37,7 @@ describe('the queries printed in a report', () => {
       '(sum(histogram_count(rate(e[2m]))) or vector(0))\n/ sum(histogram_count(rate(d[2m])))',
     ],
   ])('prints a query that works without classic buckets for %j', (spec, query) => {
-    expect(buildPastableQueries({ ...metrics[0], ...spec } as MetricSpec, target)).toEqual([query]);
+    expect(buildPastableQueries({ ...metrics[0], ...spec } as PlannedMetric, target)).toEqual([query]);
   });
 
   test.each(['checkout', 'api.v2', 'a'.repeat(40), 'a'.repeat(47), 'a'.repeat(52)])(

@@ -1,6 +1,12 @@
 // Report fixtures for releases that a team's own queries decide.
+
 import type { MetricState } from '../../../src/base/model/metric.ts';
-import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type {
+  PlannedErrors,
+  PlannedLatency,
+  PlannedMetric,
+  PlannedQuery,
+} from '../../../src/base/model/planned-metric.ts';
 import type { RecognisedGate } from '../../../src/base/model/query-gate.ts';
 import { computeQueryValue, describeQueryFlaw } from '../../../src/base/model/query-value.ts';
 import { addRouteCounts } from '../../../src/base/model/readings.ts';
@@ -9,6 +15,7 @@ import type { Rollout, StepMetric } from '../../../src/base/model/rollout.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import type { VersionRole } from '../../../src/base/util/units.ts';
 import { createMetricState } from '../../../src/core/analysis/counting/metric-state.ts';
+import { QUERY_ROLE, RECOGNISED_QUERY_ROLE } from '../../fakes/metric-roles.ts';
 import {
   promotedRollout,
   REPORT_FIXTURES,
@@ -33,8 +40,9 @@ const FAILURES = 'http_requests_total{pod=~"{{pods}}",code=~"5.."}';
 const BUCKETS = 'http_request_duration_seconds_bucket{pod=~"{{pods}}"}';
 const RATIO = `sum(rate(${FAILURES}[1m])) / sum(rate(${REQUESTS}[1m]))`;
 
-const buildRatioSpec = (name: string, gate: Partial<RecognisedGate>): CountedSpec => ({
+const buildRatioSpec = (name: string, gate: Partial<RecognisedGate>): PlannedErrors => ({
   ...COMMON,
+  ...RECOGNISED_QUERY_ROLE,
   kind: 'counted',
   name,
   requests: REQUESTS,
@@ -48,8 +56,11 @@ const buildRatioSpec = (name: string, gate: Partial<RecognisedGate>): CountedSpe
   },
 });
 
-const buildP99Spec = (gate: Partial<RecognisedGate>): LatencySpec => ({
+const buildP99Spec = (gate: Partial<RecognisedGate>): PlannedLatency => ({
   ...COMMON,
+  ...RECOGNISED_QUERY_ROLE,
+  questions: ['speed'],
+  judge: gate.flaw === undefined ? 'thresholds' : 'both',
   kind: 'latency',
   name: 'p99',
   histogram: BUCKETS,
@@ -72,16 +83,17 @@ const SUCCESSES = buildRatioSpec('success rate', {
 });
 const P99 = buildP99Spec({ max: 0.5 });
 const UNREACHABLE_P99 = buildP99Spec({ max: 500, flaw: { kind: 'cannot-fail', correction: 'max: 500ms' } });
-const MEMORY: MeasuredSpec = {
+const MEMORY: PlannedQuery = {
   ...COMMON,
   ...NO_LIMITS,
+  ...QUERY_ROLE,
   kind: 'measured',
   name: 'memory',
   query: 'max(container_memory_working_set_bytes{pod=~"{{pods}}"})',
   valueUnit: 'bytes',
   max: 2 ** 29,
 };
-const CACHE: MeasuredSpec = {
+const CACHE: PlannedQuery = {
   ...MEMORY,
   name: 'cache size',
   query: 'sum(redis_memory_used_bytes)',
@@ -92,7 +104,7 @@ const perVersion = <T>(get: (version: VersionRole) => T) => ({ canary: get('cana
 
 /** `harm` gives the canary's failed and slow requests in the step that fails. */
 const buildRelease = (
-  specs: readonly MetricSpec[],
+  specs: readonly PlannedMetric[],
   failure?: Omit<Reason, 'code'>,
   harm: Readonly<Record<string, number>> = {},
 ): Rollout => {
@@ -110,8 +122,9 @@ const buildRelease = (
       };
       return version === 'canary' && step.verdict === 'failed' ? { ...healthy, ...harm } : healthy;
     });
-    const getValue = (spec: MetricSpec, version: VersionRole): number | null => {
-      if (spec.kind !== 'measured') return spec.gate ? computeQueryValue(spec.gate.formula, counts[version]) : null;
+    const getValue = (spec: PlannedMetric, version: VersionRole): number | null => {
+      if (spec.kind !== 'measured')
+        return spec.judge !== 'comparison' ? computeQueryValue(spec.gate.formula, counts[version]) : null;
       if (version === 'stable') return (200 + index) * 2 ** 20;
       return spec.isSameForBothVersions ? null : (180 + 30 * (index % 3)) * 2 ** 20;
     };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { FAILED_KEY, LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../src/base/model/count-keys.ts';
-import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../src/base/model/planned-metric.ts';
 import type { RouteCounts } from '../../../src/base/model/readings.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { toPlainText } from '../../../src/report/inline.ts';
@@ -30,7 +30,10 @@ const describeRoutes = (
   const counts = { canary: buildRouteCounts(countKey, canary), stable: buildRouteCounts(countKey, stable) };
   const line = describeAffectedRoutes(
     updateRollout(rollout, {
-      plan: { ...rollout.plan, metrics: rollout.plan.metrics.map((spec) => ({ ...spec, ...changes }) as MetricSpec) },
+      plan: {
+        ...rollout.plan,
+        metrics: rollout.plan.metrics.map((spec) => ({ ...spec, ...changes }) as PlannedMetric),
+      },
       analysis: { metrics: rollout.analysis.metrics.map((metric) => ({ ...metric, counts })) },
     }),
   );

@@ -163,7 +163,7 @@ export const CONFIG_CATALOG = {
   'web-unused': defineConfigWarning('No metric has a `url` under `web`. Add one, or remove the input.'),
   // The following rules check the metrics and their queries.
   'metrics-not-configured': defineConfigWarning(
-    'Without `metrics`, only pod readiness can trigger a rollback. Start with `metrics: auto`.',
+    'No source of request counts was found, so only the pods can trigger a rollback. Set `prometheus`, or write an access log to stdout.',
   ),
   'invalid-metric': defineConfigError(
     'An item of `metrics`, its query or its `store` is invalid. Fix it at the reported position.',

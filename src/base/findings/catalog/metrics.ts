@@ -113,9 +113,9 @@ export const METRICS_CATALOG = {
     'metric-invalid',
     "The selectors count nearly all of stable's requests as failures, so no canary could be worse. Correct `failures`, or use `allow: failing-stable` to release a fix for a stable that really fails.",
   ),
-  'counter-several-workers': defineWarningRule(
+  'counter-several-workers': defineErrorRule(
     'metric-invalid',
-    'Several worker processes share one metrics port, and each scrape shows only one of them. Export the sum of all workers, or use the preset of your router.',
+    'Several worker processes share one metrics port, so their counters are not analysed. It is a warning if the router or an access log counts the requests. Export the sum of all workers. `allow: counter-several-workers` releases without that metric.',
   ),
   'counter-decreases': defineErrorRule(
     'metric-invalid',

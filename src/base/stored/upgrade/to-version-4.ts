@@ -1,7 +1,9 @@
 // The step from state versions 1 and 3 to version 4. It renames the keys, groups them into parts, and fills in what was
 // not always saved. Keys that version 4 lacks are left for the schema to drop.
+
 import { asRecord, asRecordArray, getOwnValue, omitKeys, type UnknownRecord } from '../../util/shape.ts';
 import { addDefaults, editJson, type JsonEdit } from './edit-json.ts';
+import { withMetricRole } from './metric-role.ts';
 import { renameKeys } from './rename-keys.ts';
 import { RELEASE_NOTE_KEYS, ROLLOUT_KEYS, ROLLOUT_PARTS } from './version-1-keys.ts';
 
@@ -86,6 +88,12 @@ const withTotalsBeforeSteps = (metric: UnknownRecord): UnknownRecord => {
   return editJson(metric, [['streams', withTotals]]);
 };
 
+/** A counter that had fallen left requests uncounted. */
+const withQuality = (metric: UnknownRecord): UnknownRecord => {
+  const toQuality = (key: string): string => (metric[key] === true ? 'sample' : 'complete');
+  return { ...metric, quality: { canary: toQuality('hasCounterDrop'), stable: toQuality('hasStableCounterDrop') } };
+};
+
 const EVIDENCE_EDITS: readonly JsonEdit[] = [
   ['', ({ ceiling, ...evidence }) => ({ ...evidence, ceilingLogRatios: asRecord(ceiling)['subject'] })],
   ['starts', addDefaults({ riskDifference: { weight: 0, sum: 0 } })],
@@ -94,6 +102,8 @@ const upgradeEvidence = (evidence: UnknownRecord): UnknownRecord => editJson(evi
 
 /** The edits of a plan, which also fit the note on a Flagger Canary or Argo Rollout. */
 const SHARED_PLAN_EDITS: readonly JsonEdit[] = [
+  ['metrics', withMetricRole],
+  ['metrics.replacement', withMetricRole],
   // Commit f5f15e8 did not analyse restarts, so they cannot fail a rollout that it planned.
   ['analysis', addDefaults({ podsMode: 'dry-run' })],
   [
@@ -114,6 +124,7 @@ const ROLLOUT_EDITS: readonly JsonEdit[] = [
   ['stage', addDefaults({ wasPolled: false })],
   ['record', addDefaults({ weightChanges: [], findings: [] })],
   ['analysis.metrics', withTotalsBeforeSteps],
+  ['analysis.metrics', withQuality],
   ['analysis.metrics.traffic.countsByStep', addDefaults({ canaryPodMs: 0 })],
   ['analysis.metrics.latencyProfiles', addDefaults({ meanLatencyLogEvidence: {} })],
   ['analysis.metrics.podAges', addDefaults({ progressByPod: {} })],

@@ -3,7 +3,7 @@
 
 import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import type { Target } from '../../../base/model/target.ts';
@@ -21,7 +21,7 @@ import {
 } from './evidence.ts';
 
 /** True if the metric compares the canary with stable's baseline from before the selector switch. */
-export const usesStableBaseline = ({ plan }: Pick<Rollout, 'plan'>, spec: MetricSpec): boolean =>
+export const usesStableBaseline = ({ plan }: Pick<Rollout, 'plan'>, spec: PlannedMetric): boolean =>
   plan.target.selectors !== undefined && spec.kind !== 'measured';
 
 /** True if the current step records stable's baseline, which happens before the selector switch. */
@@ -34,7 +34,7 @@ export const isBaselineStep = ({ plan, phase, traffic }: Rollout): boolean =>
  * series then disappear if Prometheus scrapes through the Service, or hold the canary's data if they are selected by
  * Service name.
  */
-export const isVersionWithoutUsers = (rollout: Rollout, spec: MetricSpec, version: VersionRole): boolean =>
+export const isVersionWithoutUsers = (rollout: Rollout, spec: PlannedMetric, version: VersionRole): boolean =>
   usesStableBaseline(rollout, spec) &&
   getVersionUnderTest(rollout) === 'canary' &&
   version === (isBaselineStep(rollout) ? 'canary' : 'stable');

@@ -2,8 +2,9 @@
 // no failures, so its error rate alone would pass.
 
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
-import { isCheckingWork, isDetectingHangs } from '../../../base/model/metric-spec.ts';
+import { areCountsComplete } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { canAnswer, isDetectingHangs, isFromPreset } from '../../../base/model/planned-metric.ts';
 import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -14,6 +15,7 @@ import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import type { Check } from './check.ts';
 import { buildFailure, buildVerdict, hasReachedMaxHold } from './check.ts';
+import { isOutcounted } from './other-sources.ts';
 import { type CanaryIdlePeriod, findCanaryIdlePeriod, findUnansweredEvidence } from './unanswered.ts';
 import { describeCountsOfProbes, findLowShare, formatWorkShare } from './work-share.ts';
 
@@ -81,10 +83,10 @@ const getMaxIdleMs = ({ plan }: Rollout, { traffic }: MetricState): Ms => {
 export const checkCanaryIsBusy: Check = (rollout, spec, metric) => {
   const { plan } = rollout;
   const idle = metric.traffic && findCanaryIdlePeriod(metric.traffic, plan, spec.signals?.probes ?? []);
-  if (idle == null || metric.hasCounterDrop) return null;
+  if (idle == null || !areCountsComplete(metric)) return null;
   // The versions are scraped at different moments, so a burst can make the canary look idle for one interval.
   const lastsTwoScrapes = idle.durationMs >= 2 * (spec.provider?.bucketMs ?? plan.timings.counterIntervalMs);
-  const isLong = idle.durationMs >= getMaxIdleMs(rollout, metric) && (lastsTwoScrapes || spec.signals !== undefined);
+  const isLong = idle.durationMs >= getMaxIdleMs(rollout, metric) && (lastsTwoScrapes || spec.work === 'requests');
   if (hasStickySessions(plan.target)) return isLong ? checkIdleStickyCanary(rollout, metric, idle.durationMs) : null;
   if (isLong) return buildIdleVerdict(rollout, idle);
   return lastsTwoScrapes ? holdAtEndOfStep(rollout, buildIdleVerdict(rollout, idle)) : null;
@@ -95,7 +97,7 @@ const MIN_SHARE_OF_JOBS = 0.25;
 
 /** Stable takes the jobs that the canary leaves, so they are not missing from the total, and the share must decide. */
 export const checkShareOfJobs: Check = (rollout, spec, metric) => {
-  if (spec.countedWork !== 'jobs' || metric.hasCounterDrop) return null;
+  if (spec.work !== 'jobs' || !areCountsComplete(metric)) return null;
   const step = getCurrentStepTraffic(rollout, metric);
   const share = step && findLowShare(rollout, [step], MIN_SHARE_OF_JOBS);
   if (share == null) return null;
@@ -104,7 +106,8 @@ export const checkShareOfJobs: Check = (rollout, spec, metric) => {
 };
 
 export const checkCountRisesWithWeight: Check = (rollout, spec, metric) => {
-  const finding = spec.onNoData === 'ignore' || metric.hasCounterDrop ? null : describeCountsOfProbes(rollout, metric);
+  const finding =
+    spec.onNoData === 'ignore' || !areCountsComplete(metric) ? null : describeCountsOfProbes(rollout, metric);
   return finding === null
     ? null
     : buildFailure('no-users', `the canary ${finding}. ${describeWhyCanaryIsIdle(rollout)}`);
@@ -115,8 +118,7 @@ const HANG_EVIDENCE_WEIGHT = 0.05;
 
 export const checkMissingResponses: Check = (rollout, spec, metric) => {
   // A preset has this evidence in its score. A good version may count the requests of some routes under others.
-  const isPreset = spec.signals !== undefined && spec.gate === undefined;
-  if (!isDetectingHangs(spec) || isPreset || selectsSomeRoutes(spec)) return null;
+  if (!isDetectingHangs(spec) || isFromPreset(spec) || selectsSomeRoutes(spec)) return null;
   const evidence = findUnansweredEvidence(rollout, metric);
   if (evidence === null) return null;
   const { rollbackOdds, holdOdds } = rollout.plan.analysis;
@@ -128,10 +130,15 @@ export const checkMissingResponses: Check = (rollout, spec, metric) => {
   return isSuspect && !hasReachedMaxHold(rollout) ? buildVerdict('held', explanation) : null;
 };
 
-/** Without a router, a good canary may never get work. `on-no-data: ignore` on the user's own counter accepts that. */
-export const mustCanaryWork = ({ plan }: Rollout, spec: EvidenceSpec, { traffic }: MetricState): boolean => {
-  const mayStayIdle =
-    spec.countedWork !== undefined && spec.onNoData === 'ignore' && plan.capabilities.splitUnit === 'pods';
+/**
+ * A good canary may never get work, because clients keep their connections or bypass the route. `on-no-data: ignore` on
+ * the team's own counter accepts that without a router. So does an added source, which needs the total to fall too.
+ */
+export const mustCanaryWork = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
+  const { plan } = rollout;
+  const { traffic } = metric;
+  const isIdleAccepted = !isFromPreset(spec) && spec.onNoData === 'ignore' && plan.capabilities.splitUnit === 'pods';
+  const mayStayIdle = isIdleAccepted || spec.origin === 'added';
   const isIdle = traffic !== undefined && findCanaryIdlePeriod(traffic, plan, [])?.hasAnswered === false;
-  return isCheckingWork(spec) && !(mayStayIdle && isIdle);
+  return canAnswer(spec, 'share') && !(mayStayIdle && isIdle) && !isOutcounted(rollout, spec, metric);
 };

@@ -1,12 +1,12 @@
 // A check looks at one metric for a fault that the comparison of the versions' rates can miss.
 
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { PresetFailureCause } from '../../../base/model/signals.ts';
 
 /** Returns null without a finding. A check can only make a verdict worse. */
-export type Check = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState) => MetricVerdict | null;
+export type Check = (rollout: Rollout, spec: PlannedCounter, metric: MetricState) => MetricVerdict | null;
 
 /** Builds a verdict that does not rest on an evidence score. */
 export const buildVerdict = (kind: MetricVerdict['kind'], explanation: string): MetricVerdict => ({

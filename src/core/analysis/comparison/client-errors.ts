@@ -4,7 +4,7 @@
 import { parseCountKey } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
-import { isCountingResponses } from '../../../base/model/metric-spec.ts';
+import { isCountingResponses } from '../../../base/model/planned-metric.ts';
 import {
   addRouteCounts,
   listCountedRoutes,
@@ -166,7 +166,7 @@ const MAX_STRAY_PROBES = 3;
 /** Prevents a pass if hardly any canary request succeeded, even with too few requests for a statistical test. */
 export const checkCanaryHasSuccesses: Check = (rollout, spec, { counts, total }) => {
   const hasStatuses = isCountingResponses(spec) && isPresetCheckEnabled(spec.signals, 'client-errors');
-  if (spec.kind !== 'counted' || (!hasStatuses && spec.gate !== undefined)) return null;
+  if (spec.kind !== 'counted' || (!hasStatuses && spec.judge !== 'comparison')) return null;
   const { canary, stable } = hasStatuses
     ? selectCountedResponses(counts, (each) => toShareOfRequests(each, countUnsuccessfulResponses(each, null)))
     : toReportedCountsByVersion(total);

@@ -3,7 +3,7 @@
 import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
@@ -100,7 +100,7 @@ export interface ScrapedReadings {
  */
 export const compareCanaryAndStableScrapes = (
   rollout: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   metric: MetricState,
   scraped: Readonly<Record<VersionRole, ScrapedReadings>>,
   now: Ms,
@@ -168,7 +168,7 @@ const dropExpiredScrapes = (rollout: Rollout, recent: RecentReadings): RecentRea
 
 const addScrapePairsToEvidence = (
   rollout: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   metric: MetricState,
   pairs: readonly ReadingPair[],
 ): MetricState => {
@@ -212,7 +212,7 @@ const RETURN_STEPS = 2;
  */
 const addPendingCountsToEvidence = (
   rollout: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   stream: EvidenceStream,
   step: number,
 ): EvidenceStream => {

@@ -3,8 +3,8 @@
 import type { Concern } from '../../../base/model/concern.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { isComparedWithStable, isRouterWatch } from '../../../base/model/metric-spec.ts';
-import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
+import { isComparedWithStable } from '../../../base/model/planned-metric.ts';
+import { isMetricInUse, selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import { formatProbeCondition, toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import { getWorkNoun, isWorker } from '../../../base/model/worker.ts';
@@ -103,7 +103,7 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
   if (rollout.plan.analysis.mode === 'dry-run') return [];
   const errorMetrics = rollout.analysis.metrics.filter(({ name }) =>
     rollout.plan.metrics.some(
-      (spec) => spec.name === name && spec.kind === 'counted' && !spec.dryRun && !isRouterWatch(spec),
+      (spec) => spec.name === name && spec.kind === 'counted' && !spec.dryRun && isMetricInUse(rollout, name),
     ),
   );
   const concerns = errorMetrics.flatMap((metric) => [

@@ -3,7 +3,9 @@
 
 import type { Concern } from '../../../base/model/concern.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { isCheckingWork, isDetectingHangs, isRouterWatch } from '../../../base/model/metric-spec.ts';
+import { areCountsComplete } from '../../../base/model/metric.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
+import { canAnswer, isDetectingHangs } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse } from '../../../base/model/query-value.ts';
 import { toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -12,6 +14,7 @@ import { formatCount, formatPodCount, quoteRouteLabel } from '../../../base/util
 import { sumBy } from '../../../base/util/sums.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
 import { countUnscrapedCanaryPods, getLastingScrapeFailureMs } from '../counting/failed-scrapes.ts';
+import { isOutcounted } from './other-sources.ts';
 import { findControlRoutedShare, MIN_EXPECTED_REQUESTS, seemsTotalLower } from './unanswered.ts';
 import { findVanishedRoute } from './vanished-route.ts';
 import {
@@ -23,12 +26,20 @@ import {
 } from './work-share.ts';
 
 /** Returns the metric whose counts are compared with the weight, if they are complete. */
-const findWorkMetric = (rollout: Rollout, isSuitable = isCheckingWork): MetricState | undefined =>
+const findWorkMetric = (
+  rollout: Rollout,
+  isSuitable = (spec: PlannedMetric) => canAnswer(spec, 'share'),
+): MetricState | undefined =>
   rollout.analysis.metrics.find(
-    ({ name, hasCounterDrop }) =>
-      hasCounterDrop !== true &&
+    (metric) =>
+      areCountsComplete(metric) &&
       rollout.plan.metrics.some(
-        (spec) => spec.name === name && spec.kind !== 'measured' && !spec.dryRun && isSuitable(spec),
+        (spec) =>
+          spec.name === metric.name &&
+          spec.kind !== 'measured' &&
+          !spec.dryRun &&
+          isSuitable(spec) &&
+          !isOutcounted(rollout, spec, metric),
       ),
   );
 
@@ -36,9 +47,7 @@ const findWorkMetric = (rollout: Rollout, isSuitable = isCheckingWork): MetricSt
 const findCountedFailures = (rollout: Rollout) =>
   rollout.analysis.metrics
     .filter(({ name }) => isMetricInUse(rollout, name))
-    .filter(({ name }) =>
-      rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted' && !isRouterWatch(spec)),
-    )
+    .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
     .map(({ total }) => toReportedCounts(total.canary))
     .sort((a, b) => b.failures - a.failures || b.requests - a.requests)[0];
 
@@ -132,9 +141,11 @@ const describeSilentPods = (rollout: Rollout, metric: MetricState): string | nul
 
 /** Counters that have decreased cannot be compared with the weight, so a canary that hangs can pass on its probes. */
 const describeUnreliableCounters = ({ plan, analysis }: Rollout): string | null => {
-  const mayHideHang = ({ name, hasCounterDrop, traffic }: MetricState): boolean => {
+  const mayHideHang = ({ name, quality, traffic }: MetricState): boolean => {
     const spec = plan.metrics.find((metric) => metric.name === name);
-    if (!hasCounterDrop || spec === undefined || spec.kind === 'measured' || spec.dryRun) return false;
+    if (areCountsComplete({ quality }) || spec === undefined || spec.kind === 'measured' || spec.dryRun) return false;
+    // A log that is cut off has more requests than probes explain.
+    if (spec.source === 'access-log') return false;
     const { signals } = spec;
     const mayCountProbes =
       signals === undefined ||

@@ -2,7 +2,8 @@
 // only when the client gives up. Until then, the only sign is that responses are missing.
 
 import type { MetricState, StepTraffic } from '../../../base/model/metric.ts';
-import { isDetectingHangs } from '../../../base/model/metric-spec.ts';
+import { areCountsComplete } from '../../../base/model/metric.ts';
+import { isDetectingHangs } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -47,7 +48,7 @@ const getLossLimits = ({ plan }: Rollout): LossLimits =>
 const findLastStepTraffic = ({ stage, traffic }: Rollout, metric: MetricState): StepTraffic | undefined => {
   const isFullLoad =
     hasStageFlag(stage, 'isFullLoad') || (hasStageFlag(stage, 'holdsStep') && traffic.desired.canary === ALL_TRAFFIC);
-  return isFullLoad && !metric.hasCounterDrop ? metric.traffic?.countsByStep.at(-1) : undefined;
+  return isFullLoad && areCountsComplete(metric) ? metric.traffic?.countsByStep.at(-1) : undefined;
 };
 
 /** Traffic drifts further during a long step at 100%, so after `scrapes` only a fall by `factor` is suspect. */

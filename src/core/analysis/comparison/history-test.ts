@@ -23,7 +23,7 @@ const HISTORY_TEST = { thresholdFactor: 3, minUsualScore: 1.5 } as const;
 
 /** Returns the verdict of the comparison with stable's history if that holds or fails the canary, and otherwise null. */
 export const checkAgainstHistory: Check = (rollout, spec, metric) => {
-  if (spec.kind !== 'counted' || spec.gate !== undefined || !canRecheckMetric(rollout, spec)) return null;
+  if (spec.kind !== 'counted' || spec.judge !== 'comparison' || !canRecheckMetric(rollout, spec)) return null;
   // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
   if (hasStickySessions(rollout.plan.target) || findExplainingRecheck(rollout, spec.name, 'errors')) return null;
   const { analysis } = rollout.plan;

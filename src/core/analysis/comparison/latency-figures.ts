@@ -1,7 +1,7 @@
 // Formats one version's latency over the rollout, for the log and the reports.
 
 import { LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey } from '../../../base/model/count-keys.ts';
-import type { LatencySpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../base/model/planned-metric.ts';
 import { listCountedBounds, type RouteCounts, sumOverRoutes } from '../../../base/model/readings.ts';
 import { formatNumber } from '../../../base/util/format.ts';
 import { getMsPerHistogramUnit } from './slowdown.ts';
@@ -36,7 +36,7 @@ const hasBuckets = (counts: RouteCounts): boolean => listCountedBounds(counts).l
  * Formats one version's latency quantile over the rollout. Returns null if it had no requests, or if the histogram
  * has no buckets or no known unit.
  */
-export const formatLatencyQuantile = (spec: LatencySpec, counts: RouteCounts, rank: number): string | null => {
+export const formatLatencyQuantile = (spec: PlannedLatency, counts: RouteCounts, rank: number): string | null => {
   const unitMs = getMsPerHistogramUnit(spec);
   return unitMs === null || sumOverRoutes(counts, REQUESTS_KEY) === 0 || !hasBuckets(counts)
     ? null
@@ -47,7 +47,7 @@ export const computeMeanLatency = (counts: RouteCounts): number =>
   sumOverRoutes(counts, LATENCY_SUM_KEY) / sumOverRoutes(counts, REQUESTS_KEY);
 
 /** Returns null if the version had no requests, or if the histogram has no sum or no known unit. */
-export const formatMeanLatency = (spec: LatencySpec, counts: RouteCounts): string | null => {
+export const formatMeanLatency = (spec: PlannedLatency, counts: RouteCounts): string | null => {
   const meanMs = computeMeanLatency(counts) * (getMsPerHistogramUnit(spec) ?? 0);
   return meanMs > 0 && Number.isFinite(meanMs) ? formatNumber(Number(meanMs.toPrecision(2)), 'ms') : null;
 };

@@ -1,6 +1,6 @@
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { buildVerdict } from './check.ts';
 import { computeFailureRatio } from './evidence.ts';
 import { formatFailureRates } from './verdict-text.ts';
@@ -23,7 +23,7 @@ const NOT_ANALYSED_TEXT = 'not analysed, because a cohort is not a random sample
  * Analyses a metric while the canary serves an A/B test's cohort. A cohort behaves differently from other users
  * whatever the version, so the metric fails only if most of the cohort's requests fail.
  */
-export const analyseMatchStep = (spec: MetricSpec | undefined, metric: MetricState): MetricState => {
+export const analyseMatchStep = (spec: PlannedMetric | undefined, metric: MetricState): MetricState => {
   const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
   const ignored = { ...metric, verdict: buildVerdict('ignored', NOT_ANALYSED_TEXT) };
   if (spec?.kind !== 'counted' || canary === null || stable === null) return ignored;

@@ -1,7 +1,7 @@
 // Chooses and formats the mean latencies that a verdict shows.
 
 import { LATENCY_SUM_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
-import type { LatencySpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../base/model/planned-metric.ts';
 import { getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import { formatCount, formatNumber, quoteRouteLabel } from '../../../base/util/format.ts';
 import { sumBy } from '../../../base/util/sums.ts';
@@ -18,7 +18,7 @@ import {
 export const findMeanSlowdown = ({ slowdown }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null =>
   slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
 
-const formatLatency = (spec: LatencySpec, value: number): string => {
+const formatLatency = (spec: PlannedLatency, value: number): string => {
   const ms = getMsPerHistogramUnit(spec);
   return ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
 };

@@ -1,7 +1,8 @@
 // Collects everything that the verdict of a counter metric depends on.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { canAnswer, isFromPreset } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { isLowTrafficStep } from '../counting/low-traffic.ts';
@@ -9,6 +10,7 @@ import { assessSymptom } from '../recheck/doubt.ts';
 import { getKnownWarmUp } from '../warm-up/allowance.ts';
 import { assessNewPods } from '../warm-up/new-pods.ts';
 import { findClientErrorEvidence } from './client-errors.ts';
+import { isOutcounted } from './other-sources.ts';
 import { measureRepairedShares } from './repairs.ts';
 import { findRouteErrorEvidence } from './route-errors.ts';
 import type { MetricInput } from './scored-metric.ts';
@@ -16,8 +18,8 @@ import type { SignalEvidence } from './signal-evidence.ts';
 import { findUnansweredEvidence } from './unanswered.ts';
 import { getCurrentDispersion } from './verdict.ts';
 
-const listSignalEvidence = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): readonly SignalEvidence[] => {
-  if (spec.kind !== 'counted' || metric.versionUnderTest !== 'canary') return [];
+const listSignalEvidence = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): readonly SignalEvidence[] => {
+  if (spec.kind !== 'counted' || !isFromPreset(spec) || metric.versionUnderTest !== 'canary') return [];
   const { total } = metric;
   const dispersion = getCurrentDispersion(rollout, metric);
   const byRoute = isPresetCheckEnabled(spec.signals, 'per-route');
@@ -26,11 +28,12 @@ const listSignalEvidence = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
   if (byRoute && !isBelowFloor) evidence.push(findRouteErrorEvidence(metric, dispersion));
   if (isPresetCheckEnabled(spec.signals, 'client-errors'))
     evidence.push(findClientErrorEvidence(metric, { dispersion, byRoute }));
-  if (isPresetCheckEnabled(spec.signals, 'unanswered')) evidence.push(findUnansweredEvidence(rollout, metric));
+  if (canAnswer(spec, 'share') && !isOutcounted(rollout, spec, metric))
+    evidence.push(findUnansweredEvidence(rollout, metric));
   return evidence.filter((signal) => signal !== null);
 };
 
-export const buildMetricInput = (rollout: Rollout, spec: EvidenceSpec, state: MetricState): MetricInput => {
+export const buildMetricInput = (rollout: Rollout, spec: PlannedCounter, state: MetricState): MetricInput => {
   const repairedShares = spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map();
   return {
     spec,

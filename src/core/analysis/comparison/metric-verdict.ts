@@ -2,8 +2,8 @@
 
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
-import { isRouterWatch } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { countObservedCanaryPods } from '../counting/counting.ts';
@@ -27,6 +27,7 @@ import { checkResponsesAtFullLoad } from './full-load-responses.ts';
 import { checkAgainstHistory } from './history-test.ts';
 import { analyseMatchStep } from './match-step.ts';
 import { buildMetricInput } from './metric-input.ts';
+import { judgeSharedCounters } from './other-sources.ts';
 import { withWorstRoute } from './route-errors.ts';
 import { checkTrickleIsAnswered, isAwaitingFirstWeight } from './trickle.ts';
 import { checkUncountedErrors } from './uncounted-errors.ts';
@@ -38,13 +39,12 @@ import { analyseMetrics } from './verdict.ts';
  */
 const computeVerdict = (
   rollout: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   metric: MetricState,
   comparison: MetricVerdict,
 ): MetricVerdict => {
   // The updated stable runs the version that has passed every check.
   if (metric.versionUnderTest === 'stable') return comparison;
-  if (isRouterWatch(spec)) return checkClientAborts(rollout, spec, metric) ?? comparison;
 
   let verdict = withWorstRoute(rollout, spec, metric, comparison);
   const apply = (check: Check): void => {
@@ -98,20 +98,23 @@ export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => 
     canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
   };
   // A query that the metrics provider evaluates got its verdict with its measurement.
-  const getCountedSpec = (metric: MetricState): EvidenceSpec | undefined => {
+  const getCountedSpec = (metric: MetricState): PlannedCounter | undefined => {
     const spec = findSpec(metric);
-    return spec?.kind === 'measured' || metric.versionUnderTest !== versionUnderTest ? undefined : spec;
+    const isCurrent = metric.versionUnderTest === versionUnderTest && isMetricInUse(rollout, metric.name);
+    return spec?.kind !== 'measured' && isCurrent ? spec : undefined;
   };
   const inputs = metrics.flatMap((metric) => {
     const spec = getCountedSpec(metric);
-    return spec === undefined || spec.gate !== undefined ? [] : [buildMetricInput(rollout, spec, metric)];
+    return spec?.judge === 'comparison' ? [buildMetricInput(rollout, spec, metric)] : [];
   });
   const comparisons = new Map(analyseMetrics(inputs, context).map((verdict, index) => [inputs[index]?.spec, verdict]));
   return metrics.map((metric) => {
+    if (!isMetricInUse(rollout, metric.name)) return { ...metric, verdict: judgeSharedCounters(rollout, metric) };
     const spec = getCountedSpec(metric);
-    const comparison = spec?.gate
-      ? analyseRecognisedQuery(rollout, spec, spec.gate, metric, context)
-      : comparisons.get(spec);
+    const comparison =
+      spec !== undefined && spec.judge !== 'comparison'
+        ? analyseRecognisedQuery(rollout, spec, spec.gate, metric, context)
+        : comparisons.get(spec);
     return spec && comparison ? { ...metric, verdict: computeVerdict(rollout, spec, metric, comparison) } : metric;
   });
 };

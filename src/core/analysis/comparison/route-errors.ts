@@ -3,7 +3,7 @@
 import { FAILED_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict, StepResponses } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
@@ -96,7 +96,7 @@ export const findRouteErrorEvidence = (
  */
 export const withWorstRoute = (
   rollout: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   metric: MetricState,
   verdict: MetricVerdict,
 ): MetricVerdict => {

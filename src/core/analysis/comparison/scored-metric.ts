@@ -2,8 +2,8 @@
 
 import type { EvidenceStart, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Symptom, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { WarmUp } from '../../../base/model/warm-up.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
@@ -24,7 +24,7 @@ export interface NewPodAssessment {
 
 /** The spec and state of one metric, as input to the analysis. */
 export interface MetricInput {
-  readonly spec: EvidenceSpec;
+  readonly spec: PlannedCounter;
   readonly state: Pick<
     MetricState,
     'streams' | 'step' | 'counts' | 'failuresByPod' | 'latencyProfiles' | 'podHistory' | 'lacksLatencyBound'

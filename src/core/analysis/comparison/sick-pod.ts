@@ -3,7 +3,7 @@
 import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
 import type { EvidenceStream, SickPod } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { addRouteCounts, type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -14,7 +14,7 @@ import { getMetricCalibration } from './verdict.ts';
 /** A pod that fails is no standard for latency either, because a failure is often faster than the real work. */
 const findSickStablePod = (
   { plan, analysis }: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   metric: MetricState,
   stableReadings: readonly ScrapeReading[],
 ): SickPod | null => {
@@ -33,7 +33,7 @@ const findSickStablePod = (
 /** Adds the sick pod that stable's history or recent scrapes show, if the metric has none yet. */
 export const recordSickPod = (
   rollout: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   metric: MetricState,
   stableReadings: readonly ScrapeReading[],
 ): MetricState => {

@@ -1,7 +1,8 @@
 // Besides errors and slow requests, a preset counts other ways in which a user misses a timely, successful response.
 // Each is a signal with its own sequential test, and with a fixed part of its metric's weight in the evidence score.
 
-import type { CountedSpec, LatencySpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { isFromPreset } from '../../../base/model/planned-metric.ts';
 import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
 import { isPresetCheckEnabled, type PresetFailureCause } from '../../../base/model/signals.ts';
 
@@ -24,9 +25,9 @@ export interface SignalEvidence {
 
 /** Lists a metric's signals with their weights. They are fixed by the configuration, before the first request. */
 export const listSignalWeights = (
-  spec: CountedSpec | LatencySpec,
+  spec: PlannedCounter,
 ): readonly (readonly [cause: WeightedSignal, weight: number])[] => {
-  if (spec.kind !== 'counted') return [];
+  if (spec.kind !== 'counted' || !isFromPreset(spec)) return [];
   const entries = Object.entries(SIGNAL_WEIGHTS) as [WeightedSignal, number][];
   return entries.filter(
     ([cause]) =>

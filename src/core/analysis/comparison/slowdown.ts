@@ -3,7 +3,7 @@
 
 import { LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey, WARM_UP_KEY } from '../../../base/model/count-keys.ts';
 import type { LatencyProfiles, MetricState } from '../../../base/model/metric.ts';
-import type { LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedLatency, PlannedMetric } from '../../../base/model/planned-metric.ts';
 import {
   getRouteCount,
   listCountedBounds,
@@ -55,14 +55,14 @@ export type SlowdownState =
  * Returns the milliseconds per histogram unit, or null if neither `unit` nor the metric name reveals the unit.
  * https://prometheus.io/docs/practices/naming/
  */
-export const getMsPerHistogramUnit = ({ unit, histogram }: LatencySpec): number | null => {
+export const getMsPerHistogramUnit = ({ unit, histogram }: PlannedLatency): number | null => {
   if (unit === 's' || unit === 'ms') return unit === 's' ? 1000 : 1;
   if (/_(?:milliseconds|millis|ms)_bucket\b/.test(histogram)) return 1;
   return /_(?:seconds|secs?|s)_bucket\b/.test(histogram) ? 1000 : null;
 };
 
 /** True for a latency metric without histogram buckets, of which only the means are compared. */
-export const hasOnlyMeanLatency = (spec: MetricSpec, { streams }: Pick<MetricState, 'streams'>): boolean =>
+export const hasOnlyMeanLatency = (spec: PlannedMetric, { streams }: Pick<MetricState, 'streams'>): boolean =>
   spec.kind === 'latency' && streams[0]?.latencyBound === null;
 
 interface SlowdownThreshold {
@@ -266,7 +266,7 @@ const findSlowdownAboveBound = (
 };
 
 const buildSlowdownThreshold = (
-  spec: LatencySpec,
+  spec: PlannedLatency,
   repairedShares: RepairedShares,
   routeFactors?: WarmUp['routeFactors'],
 ): SlowdownThreshold => {
@@ -285,7 +285,7 @@ const buildSlowdownThreshold = (
 };
 
 const findMeanOrTailSlowdown = (
-  spec: LatencySpec,
+  spec: PlannedLatency,
   profile: RouteCounts,
   threshold: SlowdownThreshold,
 ): Slowdown | null => {
@@ -298,7 +298,7 @@ const findMeanOrTailSlowdown = (
  * and the age of the pods.
  */
 export const findReportableSlowdown = (
-  spec: LatencySpec,
+  spec: PlannedLatency,
   { settledCounts }: LatencyProfiles,
   repairedShares: RepairedShares,
 ): Slowdown | null => findMeanLatencySlowdown(settledCounts, buildSlowdownThreshold(spec, repairedShares), false);
@@ -316,7 +316,7 @@ export interface SlowdownContext {
 }
 
 export const classifySlowdown = (
-  spec: LatencySpec,
+  spec: PlannedLatency,
   { decayedCounts, allCounts, settledCounts }: LatencyProfiles,
   context: SlowdownContext,
 ): SlowdownState => {

@@ -2,8 +2,9 @@
 // is broken. Any smaller fault is left to the first weight, at which a pod's first requests count for little.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
-import { isDetectingHangs, isRouterWatch } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { isDetectingHangs, isFromPreset } from '../../../base/model/planned-metric.ts';
+import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
@@ -15,6 +16,7 @@ import { listPodHistories } from '../warm-up/pod-history.ts';
 import { computeRelativeLatency } from '../warm-up/trend.ts';
 import type { Check } from './check.ts';
 import { buildFailure } from './check.ts';
+import { isOutcounted } from './other-sources.ts';
 import { scorePoissonShortfall } from './poisson.ts';
 
 /** The canary looks broken below this share of stable's success rate. It is rolled back from `failures` failures on. */
@@ -28,7 +30,7 @@ const SILENCE = { successes: 2, ms: 30_000, logOdds: Math.log(1_000) } as const;
 export const MAX_TRICKLE_MS: Ms = 90_000;
 
 /** `isProven` is false while the failures may be only those of a pod's first requests. */
-const assessBrokenCanary = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState) => {
+const assessBrokenCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState) => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   const [own, usual] = [sumSuccesses(spec, canary), sumSuccesses(spec, stable)];
   if (spec.kind === 'latency') {
@@ -38,21 +40,35 @@ const assessBrokenCanary = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
   const usualShare = usual.requests === 0 ? 1 : usual.successes / usual.requests;
   const looksBroken = own.successes < BROKEN_CANARY.successShare * usualShare * own.requests;
   // Only a preset analyses a pod's first scrape, without which a control may not show its first failures.
-  const hasControl = spec.signals !== undefined && !spec.gate && canRunControl(rollout, spec, 'first-failures');
+  const hasControl = isFromPreset(spec) && canRunControl(rollout, spec, 'first-failures');
   const minFailures = hasControl ? BROKEN_CANARY.failures : FIRST_REQUESTS + 1;
   return { looksBroken, isProven: looksBroken && own.requests - own.successes >= minFailures };
 };
 
+/** An added source never runs into the trickle's deadline, and is not awaited once its scrapes have stopped. */
+const hasAddedSourceHadItsTime = ({ plan, stage }: Rollout, metric: MetricState, scrapedMs: Ms, now: Ms): boolean => {
+  const { counterIntervalMs } = plan.timings;
+  const elapsedMs = now - stage.since;
+  const hasStopped = metric.noDataSince !== null && elapsedMs - scrapedMs >= 2 * counterIntervalMs;
+  return hasStopped || elapsedMs >= MAX_TRICKLE_MS + counterIntervalMs;
+};
+
 /** True once a scrape has shown that the canary answers, or that a longer trickle would show nothing. */
-export const isTrickleOver = (rollout: Rollout): boolean => {
+export const isTrickleOver = (rollout: Rollout, now: Ms): boolean => {
   let [isAnswered, looksBroken] = [false, false];
   for (const spec of rollout.plan.metrics) {
     const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (spec.kind === 'measured' || spec.dryRun || metric === undefined) continue;
+    if (!isMetricInUse(rollout, spec.name)) {
+      if (spec.name === rollout.plan.trickle?.metric) return true;
+      continue;
+    }
     looksBroken ||= assessBrokenCanary(rollout, spec, metric).looksBroken;
     if (spec.name !== rollout.plan.trickle?.metric) continue;
     const { successes, scrapedMs, hasSeries } = countTrickleSuccesses(rollout, spec, metric, rollout.stage.since);
-    const mayProveSilence = !hasSeries && !metric.hasStableCounterDrop && canRunControl(rollout, spec, 'silence');
+    if (spec.origin === 'added' && hasAddedSourceHadItsTime(rollout, metric, scrapedMs, now)) return true;
+    const mayProveSilence =
+      !hasSeries && metric.quality.stable === 'complete' && canRunControl(rollout, spec, 'silence');
     if (scrapedMs >= MAX_TRICKLE_MS && !mayProveSilence) return true;
     isAnswered = successes >= MIN_TRICKLE_SUCCESSES;
   }
@@ -60,9 +76,9 @@ export const isTrickleOver = (rollout: Rollout): boolean => {
 };
 
 /** True while a metric has only the trickle's requests, and they do not prove that the canary is broken. */
-export const isAwaitingFirstWeight = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): boolean => {
+export const isAwaitingFirstWeight = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
   const { trickle, endedAt } = rollout.record.steps[0] ?? {};
-  if (trickle === undefined || endedAt !== null || isRouterWatch(spec)) return false;
+  if (trickle === undefined || endedAt !== null) return false;
   const isScraped = (metric.scrapedUntil ?? 0) >= (trickle.endedAt ?? Infinity) + rollout.plan.timings.finalHoldMs;
   return !isScraped && !assessBrokenCanary(rollout, spec, metric).isProven;
 };
@@ -74,7 +90,8 @@ export const isAwaitingFirstWeight = (rollout: Rollout, spec: EvidenceSpec, metr
 export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
   const { plan, stage } = rollout;
   const isWatched = stage.name === 'trickle' && spec.name === plan.trickle?.metric && isDetectingHangs(spec);
-  if (!isWatched || !canRunControl(rollout, spec, 'silence')) return null;
+  if (!isWatched || isOutcounted(rollout, spec, metric)) return null;
+  if (!canRunControl(rollout, spec, 'silence')) return null;
   const counts = countTrickleSuccesses(rollout, spec, metric, stage.since);
   const { successes, failures, withProbes, requests, expected, scrapedMs, hasSeries } = counts;
   // Prometheus may not have found the pod yet, and a pod's first scrape may only give its starting values.
@@ -86,11 +103,8 @@ export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
     return buildFailure('client-errors', `hardly any of the canary's ${formatCount(requests)} requests succeeded`);
   // If worker processes share a metrics port, every scrape may have missed the one that served the trickle.
   // A drop on the canary alone is no excuse, because a hang can make its process restart.
-  if (metric.hasStableCounterDrop) return null;
+  if (metric.quality.stable !== 'complete') return null;
   const period = `${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
-  // Own counters do not show whether their few requests are probes or users.
-  if (spec.signals === undefined && withProbes > SILENCE.successes)
-    return buildFailure('unanswered', `the canary answered only ${formatCount(withProbes)} requests in ${period}`);
   const causes = hasSeries ? 'or fail before it counts a request' : 'or its metrics may have been renamed';
   return buildFailure('no-users', `the canary served no user requests for ${period}. It may hang, ${causes}`);
 };

@@ -3,6 +3,7 @@
 // canary's share, but only hanging requests are missing from the service's total.
 
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
+import { areCountsComplete } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Doubt } from '../../../base/model/recheck.ts';
 import { formatProbeCondition } from '../../../base/model/reported-counts.ts';
@@ -75,11 +76,11 @@ export const findCanaryIdlePeriod = (
 };
 
 /**
- * True if the canary's requests are counted completely. Counter drops, unmonitored periods and
- * `ignore-first` leave served requests uncounted.
+ * True if the canary's requests are counted completely. Unmonitored periods and `ignore-first` also
+ * leave served requests uncounted.
  */
-const areRequestCountsReliable = ({ plan, analysis }: Rollout, { hasCounterDrop }: MetricState): boolean =>
-  hasCounterDrop !== true && analysis.unanalysedPeriods.length === 0 && plan.analysis.ignoreFirstMs === 0;
+const areRequestCountsReliable = ({ plan, analysis }: Rollout, metric: MetricState): boolean =>
+  areCountsComplete(metric) && analysis.unanalysedPeriods.length === 0 && plan.analysis.ignoreFirstMs === 0;
 
 /** With this many expected canary requests, the routed share has a standard error of about 5%. */
 export const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;

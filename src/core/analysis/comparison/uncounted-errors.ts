@@ -3,8 +3,8 @@
 
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, UncountedErrors } from '../../../base/model/metric.ts';
-import type { CountedSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
+import type { PlannedErrors, PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { listExpressionSelectors, parsePromql, type SelectorExpression } from '../../../base/promql/expression.ts';
@@ -28,9 +28,10 @@ const UNCOUNTED_ERROR_TOLERANCE = 2;
 const THRESHOLD_FACTOR = 3;
 
 /** True if a metric already checks 5xx responses itself. */
-const checksServerErrorStatuses = (spec: MetricSpec): boolean => {
+const checksServerErrorStatuses = (spec: PlannedMetric): boolean => {
   if (spec.dryRun || spec.kind === 'latency') return false;
-  if (spec.kind === 'counted' && spec.signals !== undefined && spec.gate === undefined) return true;
+  if (spec.origin === 'preset') return true;
+  if (spec.origin === 'added') return false;
   const selectors = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.failures : spec.query));
   const kinds = selectors.flatMap(({ matchers }) => matchers.map(classifyStatusMatcher));
   return kinds.some((kind) => kind === 'failures' || (spec.kind === 'measured' && kind !== null));
@@ -43,11 +44,11 @@ const parseFirstSelector = (text: string): SelectorExpression | undefined =>
 export const trackUncountedServerErrors = (
   rollout: Rollout,
   metric: MetricState,
-  spec: MetricSpec,
+  spec: PlannedMetric,
   getSample: SampleLookup,
 ): MetricState => {
   const { firstTrafficAt } = rollout.traffic;
-  if (spec.kind !== 'counted' || spec.signals !== undefined || spec.provider !== undefined) return metric;
+  if (spec.kind !== 'counted' || spec.origin !== 'counters' || spec.source === 'vendor') return metric;
   if (firstTrafficAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
   const since = firstTrafficAt + rollout.plan.analysis.ignoreFirstMs;
   const isExcluded = buildExcludedFailureSeriesFilter(spec, getSample);
@@ -95,7 +96,7 @@ const addUncountedErrors = (
  * `route="/pay"`. An `=` or `=~` matcher that no series satisfies is ignored, because it may be a typo. Returns null if
  * `failures` and `requests` use different metrics.
  */
-const buildExcludedFailureSeriesFilter = (spec: CountedSpec, getSample: SampleLookup): SeriesFilter | null => {
+const buildExcludedFailureSeriesFilter = (spec: PlannedErrors, getSample: SampleLookup): SeriesFilter | null => {
   const [requests, failures] = [parseFirstSelector(spec.requests), parseFirstSelector(spec.failures)];
   if (failures === undefined || failures.metric !== requests?.metric) return null;
   const requestSeries = [getSample('canary'), getSample('stable')].flatMap(listRequestSeries);

@@ -1,8 +1,8 @@
 import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
 import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { sumBy } from '../../../base/util/sums.ts';
@@ -51,7 +51,7 @@ export const ODDS_THRESHOLDS = {
  * `bound` is null. For a latency metric, `ceiling` and `floor` apply only to the bound that the user configured.
  */
 export const buildEvidenceSettings = (
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   { dispersion, tolerance }: Calibration,
   stepCount: number,
   bound: number | null,
@@ -360,14 +360,14 @@ const computeLatencyBoundWeights = ({ spec, state }: MetricInput): readonly numb
   return state.streams.map(({ latencyBound }) => (isUserLatencyBound(latencyBound, spec) ? 0.5 : 0.5 / (count - 1)));
 };
 
-const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =>
+const isUserLatencyBound = (bound: number | null, spec: PlannedCounter): boolean =>
   spec.kind === 'latency' && bound !== null && bound === spec.bound;
 
 /**
  * Ranks a latency bound by how many requests of both versions exceeded it, because rare events reveal little. The
  * user's `bound` always ranks first.
  */
-const rankLatencyBoundBySlowRequests = ({ latencyBound, evidence }: EvidenceStream, spec: EvidenceSpec): number =>
+const rankLatencyBoundBySlowRequests = ({ latencyBound, evidence }: EvidenceStream, spec: PlannedCounter): number =>
   isUserLatencyBound(latencyBound, spec)
     ? Number.POSITIVE_INFINITY
     : evidence.subject.failures + evidence.reference.failures;

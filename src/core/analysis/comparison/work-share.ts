@@ -1,6 +1,7 @@
 // Compares the work that the canary did in the steps with its weights.
 
 import type { MetricState, StepTraffic } from '../../../base/model/metric.ts';
+import { canAnswer } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { isWorker } from '../../../base/model/worker.ts';
@@ -28,9 +29,7 @@ const measureShare = ({ plan }: Rollout, steps: readonly StepTraffic[]): EventRa
  */
 const doCountsFollowWeight = ({ plan: { target, analysis, metrics } }: Rollout): boolean => {
   if (hasStickySessions(target) || target.routeAffinity !== undefined) return false;
-  return (
-    analysis.ignoreFirstMs === 0 || metrics.some((spec) => spec.kind !== 'measured' && spec.countedWork !== undefined)
-  );
+  return analysis.ignoreFirstMs === 0 || metrics.some((spec) => spec.origin === 'counters' && canAnswer(spec, 'share'));
 };
 
 /** Chance must be ruled out for a canary that does this multiple of the least acceptable work. */

@@ -2,7 +2,7 @@
 // at the same weight.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Control } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
@@ -36,7 +36,7 @@ export const findControlBeforePods = (rollout: Rollout, symptom: Control['sympto
  * True if the old version can take the canary's place. The canary Deployment must be the rollout's own, and its Service
  * must have the old version's ports. A running check would test the wrong version.
  */
-export const canRunControl = (rollout: Rollout, spec: EvidenceSpec, symptom: Control['symptom']): boolean => {
+export const canRunControl = (rollout: Rollout, spec: PlannedCounter, symptom: Control['symptom']): boolean => {
   const { target } = rollout.plan;
   const controls = listControls(rollout);
   return (
@@ -52,19 +52,19 @@ export const canRunControl = (rollout: Rollout, spec: EvidenceSpec, symptom: Con
 
 const findControlledSymptom = (
   { stage }: Rollout,
-  { kind, gate }: EvidenceSpec,
+  { kind, judge }: PlannedCounter,
   { verdict: { cause, evidenceScore, recheckCause } }: MetricState,
 ): Control['symptom'] | null => {
   if (stage.name === 'trickle' && ['no-users', 'unanswered', 'client-errors'].includes(cause ?? '')) return 'silence';
   // A query's threshold applies whatever the cause.
-  if (gate !== undefined && evidenceScore === null && recheckCause === undefined) return null;
+  if (judge !== 'comparison' && evidenceScore === null && recheckCause === undefined) return null;
   if (cause === 'unanswered') return 'missing-responses';
   if (cause !== undefined && cause !== 'per-route') return null;
   return kind === 'latency' ? 'slowness' : 'first-failures';
 };
 
 /** Returns the control for a metric's failed verdict, or null if a control cannot show another cause. */
-export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): Control | null => {
+export const planControl = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): Control | null => {
   const symptom = findControlledSymptom(rollout, spec, metric);
   if (symptom === null || !canRunControl(rollout, spec, symptom)) return null;
   const canary = CONTROL_TESTS[symptom].measureCanary(rollout, spec, metric);

@@ -1,7 +1,7 @@
 // For each symptom that a control can explain: how it is measured in the canary and in the control.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -31,7 +31,7 @@ interface ControlReading {
 
 interface ControlTest {
   /** Returns the canary's level and the requests to match, or null if a control cannot explain this finding. */
-  readonly measureCanary: (rollout: Rollout, spec: EvidenceSpec, metric: MetricState) => SymptomLevel | null;
+  readonly measureCanary: (rollout: Rollout, spec: PlannedCounter, metric: MetricState) => SymptomLevel | null;
   /** Returns null if too few of the control's requests have been counted. */
   readonly measureControl: (rollout: Rollout, running: RunningControl) => ControlReading | null;
 }
@@ -39,7 +39,7 @@ interface ControlTest {
 /** A control, with the metric whose finding it tests. */
 export interface RunningControl {
   readonly control: Control;
-  readonly spec: EvidenceSpec;
+  readonly spec: PlannedCounter;
   readonly metric: MetricState;
 }
 
@@ -166,7 +166,7 @@ const missingResponsesTest: ControlTest = {
 };
 
 /** Probes are left in, because both versions get as many, and subtracting them would hide how much the counts vary. */
-const measureSuccesses = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState, since: Ms): SymptomLevel => {
+const measureSuccesses = (rollout: Rollout, spec: PlannedCounter, metric: MetricState, since: Ms): SymptomLevel => {
   const { withProbes, expected } = countTrickleSuccesses(rollout, spec, metric, since);
   return { level: withProbes / Math.max(1, expected), requests: expected };
 };

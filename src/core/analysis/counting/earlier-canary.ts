@@ -3,7 +3,7 @@
 // points either way.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -38,7 +38,7 @@ interface ScrapeContext {
 export const excludeEarlierCanarySamples = (
   { plan, record, traffic }: Rollout,
   metric: MetricState,
-  spec: MetricSpec,
+  spec: PlannedMetric,
   answers: SampleLookup,
 ): { readonly metric: MetricState; readonly answers: SampleLookup } => {
   const firstStepAt = record.steps[0]?.startedAt ?? traffic.firstTrafficAt;

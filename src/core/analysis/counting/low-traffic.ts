@@ -1,8 +1,8 @@
 // Recognises steps with too little traffic for `min-requests`. Most services have them at their first weights.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import { findQueryGate } from '../../../base/model/metric-spec.ts';
 import type { Plan, PlannedAnalysis } from '../../../base/model/plan.ts';
+import { findQueryGate } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { sumBy } from '../../../base/util/sums.ts';

@@ -1,7 +1,7 @@
 import type { CountsByVersion, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricState, PendingShareCounts } from '../../../base/model/metric.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -41,6 +41,7 @@ export const createMetricState = (name: string, bounds: readonly (number | null)
   dryRunFailure: null,
   ...NEW_STEP_STATE,
   total: ZERO_COUNTS_BY_VERSION,
+  quality: { stable: 'complete', canary: 'complete' },
   sampledAt: null,
   failedInStep: 0,
   failedInRollout: 0,
@@ -67,7 +68,7 @@ const resetSequentialTestEvidence = ({ latencyBound, total, overdispersion }: Ev
  * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and so has a
  * latency metric without buckets, whose means are compared. A threshold metric has none.
  */
-export const listAnalysedBounds = (spec: MetricSpec, analysis: PlannedAnalysis): readonly (number | null)[] => {
+export const listAnalysedBounds = (spec: PlannedMetric, analysis: PlannedAnalysis): readonly (number | null)[] => {
   if (spec.kind === 'measured') return [];
   const { latencyBounds } = getMetricCalibration(analysis, spec.name);
   return spec.kind === 'counted' || latencyBounds.length === 0 ? [null] : latencyBounds;

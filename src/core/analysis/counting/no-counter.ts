@@ -1,6 +1,7 @@
-// Detects series that are not counters, or that mix the counters of several workers.
-import type { ReportFinding } from '../../../base/findings/finding.ts';
+// Detects series that are not counters.
+
 import type { Sample, Series } from '../../../base/model/sample.ts';
+import { findBusiestPoints } from './quality.ts';
 
 /** The points of this many Prometheus replicas may alternate in one pod's series, each replica with its own clock. */
 const MAX_PROMETHEUS_REPLICAS = 3;
@@ -57,33 +58,15 @@ const hasRepeatedSmallValueDrops = (values: readonly number[], stride: number): 
   return falls.length >= MIN_VALUE_CHANGES && isThroughout && falls.filter(Boolean).length * 4 >= falls.length;
 };
 
-/** Returns the config key whose selector yields series that are not counters, or null if there is no sign of that. */
-export const findNonCounterSelectorKey = (sample?: Sample | null): 'requests' | 'failures' | 'histogram' | null => {
-  if (sample?.kind === 'buckets') return sample.buckets.some(isNonCounterSeries) ? 'histogram' : null;
-  if (sample?.kind !== 'counters') return null;
-  if (sample.requests.some(isNonCounterSeries)) return 'requests';
-  return sample.failures.some(isNonCounterSeries) ? 'failures' : null;
-};
-
 /**
- * True if a counter drops more often than restarts explain. Two Prometheus replicas that respond in turn are ruled out,
- * because with them every second point still rises.
+ * Returns the config key whose selector yields series that are not counters, or null if there is no sign of that. Only
+ * the busiest series is judged, because a sparse one has too few distinct values to show what it is.
  */
-const hasUnexplainedCounterDrops = ({ points }: Series): boolean =>
-  [1, 2].every((stride) => {
-    const falls = points.filter(([, value], index) => value < (points[index - stride]?.[1] ?? 0)).length;
-    return falls >= Math.max(MAX_PROMETHEUS_REPLICAS, points.length / 8);
-  });
-
-/** Detects worker processes that share one metrics port, where each scrape returns the counters of only one worker. */
-export const checkMultiWorkerCounters = (where: string, history: Sample | null, report: ReportFinding): void => {
-  if (history?.kind !== 'counters' || findNonCounterSelectorKey(history) !== null) return;
-  if (!history.requests.some(hasUnexplainedCounterDrops)) return;
-  report('counter-several-workers', {
-    where,
-    message:
-      "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
-    advice:
-      "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
-  });
+export const findNonCounterSelectorKey = (sample?: Sample | null): 'requests' | 'failures' | 'histogram' | null => {
+  const isBusiestNoCounter = (series: readonly Series[]): boolean =>
+    isNonCounterSeries({ points: findBusiestPoints(series) });
+  if (sample?.kind === 'buckets') return isBusiestNoCounter(sample.buckets) ? 'histogram' : null;
+  if (sample?.kind !== 'counters') return null;
+  if (isBusiestNoCounter(sample.requests)) return 'requests';
+  return isBusiestNoCounter(sample.failures) ? 'failures' : null;
 };

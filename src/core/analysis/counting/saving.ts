@@ -5,7 +5,7 @@ import { NO_PENDING_SHARE } from './metric-state.ts';
 
 /** Makes a metric's provisional counts final, and drops what only the running job needs. */
 export const prepareMetricForSaving = (current: MetricState): MetricState => {
-  const metric = withoutRecentScrapes(current);
+  const { busiestPoints: _, ...metric } = withoutRecentScrapes(current);
   const streams = metric.streams.map(({ overdispersion, ...stream }) =>
     overdispersion === undefined
       ? stream

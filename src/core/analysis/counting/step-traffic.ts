@@ -3,8 +3,8 @@
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
-import { isCountingResponses } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { isCountingResponses } from '../../../base/model/planned-metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -184,7 +184,7 @@ const addRequestsToStepTraffic = (
  * Adds a metric's new requests to each step's totals for canary and stable. It counts only up to the time
  * until which all targets have been scraped.
  */
-export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
+export const countStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): MetricState => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   const { controller, timings } = rollout.plan;
   const scrapeMs = spec.provider?.bucketMs ?? timings.counterIntervalMs;
@@ -207,10 +207,11 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
     return metric;
   // The time in which a pod's scrapes fail is left out for both versions.
   if (countUnscrapedCanaryPods(rollout, metric, FAILED_SCRAPE_INTERVALS * scrapeMs) > 0) from = countedUntil;
-  // The user's own selectors lack a pod's requests before its first scrape, and that small loss would look like hangs.
-  // They also lack the time that `ignore-first` leaves out.
+  // Unless probes are told apart, a pod's requests before its first scrape are left out, and that small loss would look
+  // like hangs. The team's own counters also lack the time that `ignore-first` leaves out.
   const { ignoreFirstMs } = rollout.plan.analysis;
-  if (spec.countedWork === 'requests' || (spec.countedWork !== undefined && ignoreFirstMs > 0))
+  const lacksFirstRequests = spec.work === 'requests' && spec.signals === undefined;
+  if (lacksFirstRequests || (spec.origin === 'counters' && ignoreFirstMs > 0))
     from = Math.max(from, ...listFirstPodScrapeTimes(rollout, metric, 'canary').map((at) => at + ignoreFirstMs));
 
   const periods = listCanaryWeightTimeRanges(rollout);

@@ -2,7 +2,7 @@
 
 import { LATENCY_SUM_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter, PlannedMetric, PlannedQuery } from '../../../base/model/planned-metric.ts';
 import { mergeRoutes, type ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { addToTimeline, type MetricTimeline } from '../../../base/model/timeline.ts';
@@ -23,12 +23,12 @@ const sumLatency = ({ counts }: ScrapeReading): number => {
 /** Adds scrapes to the chart and to the step's latency. A recognised query shows its own values instead. */
 export const recordReportFigures = (
   rollout: Rollout,
-  spec: CountedSpec | LatencySpec,
+  spec: PlannedCounter,
   metric: MetricState,
   version: VersionRole,
   readings: readonly ScrapeReading[],
 ): Pick<MetricState, 'timeline' | 'stepHistogram'> => {
-  if (spec.gate !== undefined) return {};
+  if (spec.judge !== 'comparison') return {};
   const timeline = addScrapesToTimeline(rollout, spec, metric, version, readings);
   if (spec.kind !== 'latency' || readings.length === 0) return { timeline };
   const before = metric.stepHistogram ?? { canary: {}, stable: {} };
@@ -38,7 +38,7 @@ export const recordReportFigures = (
 
 export const addScrapesToTimeline = (
   { plan }: Rollout,
-  spec: MetricSpec,
+  spec: PlannedMetric,
   { timeline, step }: MetricState,
   version: VersionRole,
   readings: readonly ScrapeReading[],
@@ -61,7 +61,7 @@ export const addScrapesToTimeline = (
 
 /** Records a `query` metric's values for the time since its previous measurement, but for at most two intervals. */
 export const addMeasurementToTimeline = (
-  { intervalMs: everyMs, provider }: MeasuredSpec,
+  { intervalMs: everyMs, provider }: PlannedQuery,
   { timeline, sampledAt }: MetricState,
   values: MetricState['lastValues'],
   now: Ms,

@@ -1,7 +1,7 @@
 // Counts the successful responses to a trickle, whether the canary or a control gets it.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import { sumMatchingCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -15,7 +15,7 @@ import { withAssumedProbesAsUsers } from './assumed-probes.ts';
 /** The canary answers once this many of its requests have succeeded. */
 export const MIN_TRICKLE_SUCCESSES = 6;
 
-export const sumSuccesses = (spec: EvidenceSpec, scrapes: readonly ScrapeReading[]) => {
+export const sumSuccesses = (spec: PlannedCounter, scrapes: readonly ScrapeReading[]) => {
   const isUnsuccessful = isPresetCheckEnabled(spec.signals, 'client-errors') ? isClientError : isAbandonedStatus;
   const sum = { requests: 0, failures: 0, successes: 0, probes: 0 };
   for (const scrape of scrapes) {
@@ -31,7 +31,7 @@ export const sumSuccesses = (spec: EvidenceSpec, scrapes: readonly ScrapeReading
 };
 
 /** Counts the recent successes in the canary's place, and those that the trickle's weight should have yielded. */
-export const countTrickleSuccesses = ({ plan }: Rollout, spec: EvidenceSpec, metric: MetricState, since: Ms) => {
+export const countTrickleSuccesses = ({ plan }: Rollout, spec: PlannedCounter, metric: MetricState, since: Ms) => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   const own = canary.filter(({ to }) => to > since);
   const until = (own.length > 0 ? own : stable).at(-1)?.to ?? since;

@@ -1,8 +1,9 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
-import { hasRelativeThreshold, isRouterWatch } from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { isFromPreset } from '../../../base/model/planned-metric.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import { findRunningControl } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -45,6 +46,7 @@ import {
 import { buildNewSeriesOptions, buildUpdatedStableSeriesOptions, withAppPodNames } from './new-series.ts';
 import { findNonCounterSelectorKey } from './no-counter.ts';
 import { wereUsersSubtracted } from './probes.ts';
+import { withCountQuality } from './quality.ts';
 import { findStableUpdateWindow } from './stable-update.ts';
 import { countStepTraffic } from './step-traffic.ts';
 import { recordReportFigures } from './timeline.ts';
@@ -68,7 +70,7 @@ export interface MetricUpdate {
 export const updateCounterMetric = (
   rollout: Rollout,
   before: MetricState,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   getSample: SampleLookup,
   now: Ms,
 ): MetricUpdate => {
@@ -91,21 +93,20 @@ export const updateCounterMetric = (
   const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
   const withObservedShare = updateObservedTrafficShare(measured, [canary.counterGap, stable.counterGap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
-  const { gate } = spec;
   let updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
-  if (gate !== undefined)
-    updatedMetric = measureRecognisedQuery(rollout, spec, gate, updatedMetric, { canary, stable }, now);
+  if (spec.judge !== 'comparison')
+    updatedMetric = measureRecognisedQuery(rollout, spec, spec.gate, updatedMetric, { canary, stable }, now);
   const [subject, reference] = versionUnderTest === 'canary' ? [canary, stable] : [stable, canary];
-  const needsReference = gate === undefined || gate.flaw !== undefined || hasRelativeThreshold(gate);
+  const needsReference = spec.judge !== 'thresholds' || hasRelativeThreshold(spec.gate);
   const noDataReason = subject.noDataReason ?? (needsReference ? reference.noDataReason : null);
   const podsWithCounterDrop = [...canary.podsWithCounterDrop, ...stable.podsWithCounterDrop];
-  if (noDataReason !== null && !isRouterWatch(spec))
+  if (noDataReason !== null)
     return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), podsWithCounterDrop };
   return { metric: { ...updatedMetric, noDataSince: null, noDataReason: null, sampledAt: now }, podsWithCounterDrop };
 };
 
 interface Poll {
-  readonly spec: EvidenceSpec;
+  readonly spec: PlannedCounter;
   readonly getSample: SampleLookup;
   readonly rollout: Rollout;
   /** The metric's state before this poll. */
@@ -117,7 +118,7 @@ interface Poll {
 const filterVersionSamples = (
   rollout: Rollout,
   metric: MetricState,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   getSample: SampleLookup,
 ): SampleLookup => {
   const [canary, stable] = [getSample('canary'), getSample('stable')].map(
@@ -242,7 +243,7 @@ const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Po
   const noDataReason =
     describeUnusableSample(sample, version) ??
     describeMissingCounters(poll.spec, version, sample) ??
-    describeFallingCounters(rollout, metric.name, version, sample);
+    describeFallingCounters(rollout, poll.spec, version, sample);
   if (noDataReason !== null || (sample?.kind !== 'counters' && sample?.kind !== 'buckets'))
     return { ...NOT_SCRAPED, metric, noDataReason: noDataReason ?? '', counterGap: 'open' };
   const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(metric, version, poll));
@@ -258,7 +259,8 @@ const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Po
   if (version === 'stable') keptCounts = withoutSickPodScrapes(poll.spec, metric, keptCounts);
   const isControl = version === 'canary' && findRunningControl(rollout.analysis)?.servedSince !== undefined;
   if (isControl) keptCounts = { ...pollCounts, ...NO_CANARY_COUNTS };
-  const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
+  const assessed = withCountQuality(metric, sample, pollCounts.podsWithCounterDrop.length > 0);
+  const counted = addPollCounts(learnBurstSize(rollout, assessed, version, keptCounts), version, keptCounts);
   const samples = [poll.getSample('canary'), poll.getSample('stable')];
   let next = pollCounts.counterGap === 'open' ? counted : closeUncountedGap(counted, version, samples);
   if (version === metric.versionUnderTest && lacksLatencyBound(metric, sample))
@@ -282,7 +284,7 @@ const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Po
  * Leaves a sick pod out of the totals that the canary is compared with. An error metric's counts by route keep it,
  * because they also show how the traffic is split.
  */
-const withoutSickPodScrapes = (spec: EvidenceSpec, { sickPod }: MetricState, counts: PollCounts): PollCounts => {
+const withoutSickPodScrapes = (spec: PlannedCounter, { sickPod }: MetricState, counts: PollCounts): PollCounts => {
   if (sickPod === undefined) return counts;
   const isHealthy = ({ pod }: ScrapeReading): boolean => pod !== sickPod.name;
   const readings = spec.kind === 'latency' ? counts.readings.filter(isHealthy) : counts.readings;
@@ -316,11 +318,12 @@ const learnBurstSize = (
  */
 const describeFallingCounters = (
   { phase, plan }: Rollout,
-  name: string,
+  spec: PlannedCounter,
   version: VersionRole,
   sample?: Sample,
 ): string | null => {
-  if (phase !== 'progressing' || getMetricCalibration(plan.analysis, name).history !== null) return null;
+  if (phase !== 'progressing' || isFromPreset(spec)) return null;
+  if (getMetricCalibration(plan.analysis, spec.name).history !== null) return null;
   const key = findNonCounterSelectorKey(sample);
   if (key === null) return null;
   return `\`${key}\` does not select counters. ${version === 'stable' ? "Stable's" : "The canary's"} values keep decreasing`;
@@ -330,7 +333,7 @@ const describeFallingCounters = (
  * Explains which counters or buckets a sample lacks, or returns null. A histogram must have the user's `bound`, but its
  * other bounds may differ between the versions.
  */
-const describeMissingCounters = (spec: EvidenceSpec, version: VersionRole, sample?: Sample): string | null => {
+const describeMissingCounters = (spec: PlannedCounter, version: VersionRole, sample?: Sample): string | null => {
   if (spec.kind === 'counted') {
     if (sample?.kind !== 'counters') return `no counters from the ${version}`;
     return sample.requests.length === 0 ? `no data from the ${version}` : null;
@@ -358,8 +361,6 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   step: { ...metric.step, [version]: addUserCounts(metric.step[version], pollCounts.stepCounts) },
   total: { ...metric.total, [version]: addUserCounts(metric.total[version], pollCounts.totals) },
   ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
-  ...(pollCounts.podsWithCounterDrop.length > 0 && { hasCounterDrop: true }),
-  ...(version === 'stable' && pollCounts.podsWithCounterDrop.length > 0 && { hasStableCounterDrop: true }),
   ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasOverSubtracted: true }),
   ...(version === 'canary' &&
     pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),

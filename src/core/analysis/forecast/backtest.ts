@@ -2,8 +2,8 @@
 
 import type { Evidence, RequestCounts } from '../../../base/model/evidence.ts';
 import type { Backtest, BacktestRemedy } from '../../../base/model/forecast.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { findObviousFailure } from '../comparison/backstop.ts';
@@ -23,7 +23,7 @@ import { analyseSimulatedMetrics } from './simulate.ts';
 
 /** One metric's counts on stable's pods before the rollout. */
 export interface MetricHistory {
-  readonly spec: EvidenceSpec;
+  readonly spec: PlannedCounter;
   readonly calibration: Calibration;
   /** An error metric has one entry without a bound. A latency metric has one for each histogram bound. */
   readonly streams: readonly { readonly latencyBound: number | null; readonly intervals: readonly PodInterval[] }[];

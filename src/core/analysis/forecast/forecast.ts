@@ -1,8 +1,8 @@
 // Computes the power analysis and the A/A backtest of a plan from stable's history, and suggests changes to the plan.
 
 import type { Forecast, ForecastAdvice, MetricForecast, MetricPowerAnalysis } from '../../../base/model/forecast.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { findDelayedProvider } from '../../../base/model/provider-delay.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { sumBy } from '../../../base/util/sums.ts';
@@ -29,7 +29,9 @@ interface ForecastInput extends MetricHistory, TrafficProfile {
  * `MetricsProvider.readHistory`. Returns null if no metric uses the sequential test, or with `route: selector`.
  */
 export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], historyMs: Ms): Forecast | null => {
-  const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured').filter(({ gate }) => gate === undefined);
+  const analysed = plan.metrics
+    .filter((metric) => metric.kind !== 'measured')
+    .filter(({ judge }) => judge === 'comparison');
   // The forecast models versions that share the traffic, which they never do with `route: selector`.
   if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
   const schedule = buildForecastSchedule(plan);
@@ -78,7 +80,7 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => {
 const forecastMetric = (
   plan: Plan,
   schedule: ForecastSchedule,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   samples: readonly Sample[],
 ): Result<ForecastInput, Extract<MetricForecast, { readonly kind: 'unknown' }>['unavailableReason']> => {
   const sample = samples.find(({ metric, version }) => metric === spec.name && version === 'stable');

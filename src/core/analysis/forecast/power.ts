@@ -1,8 +1,8 @@
 // The power analysis estimates which regressions a plan detects, and when.
 
 import type { Detection, RegressionFactor, TotalFailureCost } from '../../../base/model/forecast.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
@@ -13,7 +13,7 @@ import { analyseSimulatedMetrics } from './simulate.ts';
 
 /** A metric with stable's request rate and failure ratios. */
 export interface TrafficProfile {
-  readonly spec: EvidenceSpec;
+  readonly spec: PlannedCounter;
   readonly calibration: Calibration;
   /** The request rate of both versions together. */
   readonly requestsPerSecond: number;

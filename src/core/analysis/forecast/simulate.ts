@@ -2,13 +2,13 @@
 
 import type { EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricVerdict } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { analyseMetrics } from '../comparison/verdict.ts';
 import { createMetricState, createSequentialTestState } from '../counting/metric-state.ts';
 
 export interface SimulatedMetric {
-  readonly spec: EvidenceSpec;
+  readonly spec: PlannedCounter;
   readonly calibration: Calibration;
   readonly streams: readonly Pick<EvidenceStream, 'latencyBound' | 'evidence'>[];
 }

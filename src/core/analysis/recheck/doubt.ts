@@ -3,7 +3,7 @@
 import { LATENCY_SUM_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { RouteCounts, ScrapeReading } from '../../../base/model/readings.ts';
 import type { Doubt, Recheck, Symptom } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -60,7 +60,7 @@ export const canRecheck = ({ plan, traffic, promotion, control, analysis: { rech
   rechecks.length < MAX_RECHECKS;
 
 /** A provider that reports in time buckets is too late for a recheck, and a dry-run metric must not move traffic. */
-export const canRecheckMetric = (rollout: Rollout, { provider, dryRun }: MetricSpec): boolean =>
+export const canRecheckMetric = (rollout: Rollout, { provider, dryRun }: PlannedMetric): boolean =>
   canRecheck(rollout) && provider === undefined && !dryRun;
 
 /**

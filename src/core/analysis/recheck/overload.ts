@@ -5,7 +5,7 @@
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
@@ -43,13 +43,17 @@ const MIN_DEGRADED_FAILURES = 5;
  * Returns stable's usual share of failed or slow requests, or null if it is unknown. Without history, stable's share in
  * the first step is used.
  */
-const findBaselineFailureRatio = ({ record: { steps } }: Rollout, spec: EvidenceSpec, index: number): number | null => {
+const findBaselineFailureRatio = (
+  { record: { steps } }: Rollout,
+  spec: PlannedCounter,
+  index: number,
+): number | null => {
   const firstStepMetric =
     steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
   return spec.signals?.baselineFailureRatios[index] ?? firstStepMetric?.stable ?? null;
 };
 
-const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, baseline: number): number | null => {
+const computeDegradationThreshold = (spec: PlannedCounter, bound: number | null, baseline: number): number | null => {
   if (spec.kind === 'counted')
     return Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.failed, spec.floor ?? 0);
   const isRelevantBound =
@@ -71,7 +75,7 @@ const toOverloadSymptom = (index: number): Symptom => ({
 });
 
 /** Records since when both versions have been degraded, for a preset's metric. */
-export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
+export const trackSharedDegradation = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): MetricState => {
   const { recentScrapes, degraded } = metric;
   const isApplicable =
     metric.versionUnderTest === 'canary' && !isWithdrawingCanary(rollout) && !isCountingMatchStep(rollout);

@@ -1,14 +1,9 @@
 // Estimates the tolerance, dispersion and latency bounds of a metric from stable's history.
 
 import type { RequestCounts, SickPod } from '../../../base/model/evidence.ts';
-import {
-  type CountedSpec,
-  findQueryGate,
-  isCountingResponses,
-  type LatencySpec,
-  type MetricSpec,
-} from '../../../base/model/metric-spec.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
+import type { PlannedCounter, PlannedLatency, PlannedMetric } from '../../../base/model/planned-metric.ts';
+import { isCountingResponses } from '../../../base/model/planned-metric.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { computeFailureRatio, sumRequestCounts, ZERO_COUNTS } from '../comparison/evidence.ts';
@@ -57,7 +52,7 @@ interface CalibrationOptions {
  * yields no latency bound.
  */
 export const calibrateMetric = (
-  metric: CountedSpec | LatencySpec,
+  metric: PlannedCounter,
   history: Sample | null,
   canaryPods: number,
   current: Sample | null = null,
@@ -93,7 +88,7 @@ export const calibrateMetric = (
   };
 };
 
-const findRecentlySickPod = (metric: CountedSpec | LatencySpec, history: Sample): SickPod | null => {
+const findRecentlySickPod = (metric: PlannedCounter, history: Sample): SickPod | null => {
   const intervals = metric.kind === 'counted' ? listPodIntervals(history, null) : listPodLatencyIntervals(history);
   const end = findHistoryEnd(intervals);
   const listLast = (ms: Ms) => intervals.filter(({ to }) => to > end - ms);
@@ -125,7 +120,7 @@ const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInte
 
 /** Selects the histogram bounds at which latency is analysed. The user's `bound` comes first. */
 const selectLatencyBounds = (
-  { bound }: LatencySpec,
+  { bound }: PlannedLatency,
   history: Sample | null,
   current: Sample | null,
 ): readonly number[] => {
@@ -232,14 +227,14 @@ const ERROR_METRICS_WEIGHT = 2 / 3;
  * as much as the latency metrics, and metrics of one kind weigh the same. A dry-run metric is scored on its own, with
  * weight 1.
  */
-export const computeMetricWeights = (metrics: readonly MetricSpec[]): Readonly<Record<string, number>> => {
-  const analysed = metrics.filter((metric) => findQueryGate(metric) === null);
-  const countMetricsOfKind = (kind: MetricSpec['kind']): number =>
+export const computeMetricWeights = (metrics: readonly PlannedMetric[]): Readonly<Record<string, number>> => {
+  const analysed = metrics.filter((metric) => metric.judge === 'comparison');
+  const countMetricsOfKind = (kind: PlannedMetric['kind']): number =>
     analysed.filter((metric) => metric.kind === kind && !metric.dryRun).length;
   const [errors, latencies] = [countMetricsOfKind('counted'), countMetricsOfKind('latency')];
   const errorWeight = latencies === 0 ? 1 : ERROR_METRICS_WEIGHT;
   const latencyWeight = errors === 0 ? 1 : 1 - ERROR_METRICS_WEIGHT;
-  const computeWeight = ({ kind, dryRun }: MetricSpec): number => {
+  const computeWeight = ({ kind, dryRun }: PlannedMetric): number => {
     if (dryRun) return 1;
     return kind === 'counted' ? errorWeight / errors : latencyWeight / latencies;
   };

@@ -1,6 +1,6 @@
 // Measures the service's warm-up and routed share during a rollout, for the next release.
 
-import { isDetectingHangs } from '../../../base/model/metric-spec.ts';
+import { isDetectingHangs } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ServiceProfile } from '../../../base/model/service-profile.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';

@@ -2,7 +2,7 @@
 // canary.
 
 import type { RequestCounts, SickPod } from '../../../base/model/evidence.ts';
-import type { CountedSpec, LatencySpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter, PlannedLatency } from '../../../base/model/planned-metric.ts';
 import { computeFailureRatio, sumRequestCounts } from '../comparison/evidence.ts';
 import { scoreHigherRate, toFailureRate } from '../comparison/poisson.ts';
 import { getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
@@ -36,7 +36,7 @@ const keepsFailing = ({ own, parts, others }: Suspect): boolean => {
   );
 };
 
-const staysSlow = (spec: LatencySpec, { own, parts, others }: Suspect): boolean => {
+const staysSlow = (spec: PlannedLatency, { own, parts, others }: Suspect): boolean => {
   // Of only two pods, the faster one may be the sick one, because a failure takes no time.
   if (others.length < 2) return false;
   const usual = Math.max(...others.map(computeLevel));
@@ -53,7 +53,7 @@ const staysSlow = (spec: LatencySpec, { own, parts, others }: Suspect): boolean 
  * Returns the pod with the highest error rate or mean latency if it is sick, and otherwise null. For a latency metric,
  * `failures` holds the summed latency of an interval's requests.
  */
-export const findSickPod = (spec: CountedSpec | LatencySpec, intervals: readonly PodInterval[]): SickPod | null => {
+export const findSickPod = (spec: PlannedCounter, intervals: readonly PodInterval[]): SickPod | null => {
   const pods = [...Map.groupBy(intervals, ({ pod }) => pod)].map(([name, own]) => ({
     name,
     intervals: own,

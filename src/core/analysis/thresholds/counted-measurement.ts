@@ -2,8 +2,8 @@
 
 import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
 import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { RecognisedGate } from '../../../base/model/query-gate.ts';
 import { computeQueryValue, formatQueryValue } from '../../../base/model/query-value.ts';
 import {
@@ -109,7 +109,7 @@ const sumReadings = (
 
 export const measureRecognisedQuery = (
   rollout: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   gate: RecognisedGate,
   metric: MetricState,
   scraped: Readonly<Record<VersionRole, ScrapedReadings>>,

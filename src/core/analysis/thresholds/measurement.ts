@@ -1,7 +1,8 @@
 // Records a measurement of a `query` that the metrics provider evaluates.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import { hasRelativeThreshold, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
+import type { PlannedQuery } from '../../../base/model/planned-metric.ts';
 import { getQueryScope } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
@@ -30,7 +31,7 @@ import { computeReferenceScale } from './totals.ts';
  * Its shortened range is therefore used only if the full range, which includes the old version, fails.
  */
 const selectSampleToAnalyse = (
-  spec: MeasuredSpec,
+  spec: PlannedQuery,
   sample: Sample | undefined,
   reference: number | null,
 ): Sample | undefined => {
@@ -46,7 +47,7 @@ const selectSampleToAnalyse = (
 const recordMissingValue = (
   rollout: Rollout,
   metric: MetricState,
-  spec: MeasuredSpec,
+  spec: PlannedQuery,
   reason: string,
   now: Ms,
 ): MetricState => {
@@ -59,7 +60,7 @@ const recordMissingValue = (
 export const recordQueryMeasurement = (
   rollout: Rollout,
   metric: MetricState,
-  spec: MeasuredSpec,
+  spec: PlannedQuery,
   getSample: SampleLookup,
   now: Ms,
 ): MetricState => {

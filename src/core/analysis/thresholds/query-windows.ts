@@ -1,7 +1,7 @@
 // Computes how long a weight must be held before a query can measure it.
 
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { computeMinHoldForProviderDelay } from '../../../base/model/provider-delay.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -74,7 +74,7 @@ export const findScrapeRequirement = (plan: Plan, hold: HoldStep, query: string)
   return { pointsPerPod: isAlone ? 2 : 1, minHoldMs: leastMs, isWindowWithinStep: isAlone };
 };
 
-const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: MetricSpec): Ms =>
+const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: PlannedMetric): Ms =>
   metric.kind === 'measured' ? computeFirstQueryDelay(plan, hold, metric.query) : plan.timings.counterIntervalMs;
 
 /**

@@ -2,7 +2,7 @@
 
 import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { MIN_REQUESTS_FOR_QUERY, type RecognisedGate } from '../../../base/model/query-gate.ts';
 import { sumMatchingCounts, sumOverRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -52,8 +52,10 @@ const checkGate = (rollout: Rollout, gate: RecognisedGate, metric: MetricState, 
 const CLIENT_ABORTS = { minShare: 0.01, factor: 3, logOdds: Math.log(1_000) } as const;
 
 /** A router counts a request that hangs when its client gives up, under a status that a query for 5xx takes for a success. */
-export const checkClientAborts: Check = (_rollout, { gate, signals }, { counts }) => {
-  if (!gate || !counts || !(gate.isRouterWatch || isPresetCheckEnabled(signals, 'unanswered'))) return null;
+export const checkClientAborts: Check = (_rollout, spec, { counts }) => {
+  // A preset has these requests in its error rate, unless it took over a threshold that was not meant for them.
+  const isInErrorRate = spec.origin === 'preset' || (spec.origin === 'added' && spec.floor === null);
+  if (isInErrorRate || counts === undefined || !isPresetCheckEnabled(spec.signals, 'unanswered')) return null;
   const countAborts = (version: VersionRole): EventRate => ({
     events: sumMatchingCounts(counts[version], isAbandonedStatus),
     exposure: sumOverRoutes(counts[version], REQUESTS_KEY),
@@ -67,14 +69,13 @@ export const checkClientAborts: Check = (_rollout, { gate, signals }, { counts }
 
 export const analyseRecognisedQuery = (
   rollout: Rollout,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   gate: RecognisedGate,
   metric: MetricState,
   context: AnalysisContext,
 ): MetricVerdict => {
-  if (gate.isRouterWatch) return buildVerdict('ignored', 'no sign of hangs');
   const verdict = checkGate(rollout, gate, metric, context.isLastStep);
-  if (verdict.kind === 'failed' || gate.flaw === undefined) return verdict;
+  if (verdict.kind === 'failed' || spec.judge === 'thresholds') return verdict;
   const [comparison = verdict] = analyseMetrics([buildMetricInput(rollout, spec, metric)], context);
   // The comparison must not need more requests than the query that it stands in for.
   if (comparison.kind === 'pending' || comparison.kind === 'ignored') return verdict;

@@ -2,7 +2,7 @@
 
 import { FAILED_KEY, parseCountKey, toCountKey, WARM_UP_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import {
@@ -115,7 +115,7 @@ const measureRouteFactors = ({ podHistory, counts }: MetricState): NonNullable<W
 };
 
 /** Measures the warm-up of the pods in a metric's history. Returns null if the history lacks their first requests. */
-export const measureWarmUp = (kind: EvidenceSpec['kind'], metric: MetricState): WarmUp | null => {
+export const measureWarmUp = (kind: PlannedCounter['kind'], metric: MetricState): WarmUp | null => {
   const histories = Object.entries(metric.podHistory?.periodsByPod ?? {}).filter(([, [first]]) => first?.age === 0);
   // A router's counts cannot tell an old pod from one that was added later, so they count only until then.
   const startTimes = histories.flatMap(([name, [first]]) => (isUnnamedPod(name) && first ? [first.to] : []));
@@ -178,7 +178,7 @@ const withoutFailures = (reading: ScrapeReading, excused: number): ScrapeReading
  */
 export const allowForWarmUp = (
   warmUp: WarmUp,
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   metric: MetricState,
   agedReadings: readonly AgedReading[],
 ): readonly ScrapeReading[] => {

@@ -1,8 +1,8 @@
 // A warm-up must end. These checks compare how the canary's latency has fallen with how the old version's did.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
-import { isComparedWithStable } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { isComparedWithStable } from '../../../base/model/planned-metric.ts';
 import type { Control } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getAgeAfterGroups } from '../../../base/model/warm-up.ts';
@@ -46,7 +46,7 @@ export const hasCanaryMissedWarmUp = ({ canaryExtraLatency = [], warmUp }: Contr
   findMissedWarmUp(canaryExtraLatency, warmUp?.extraLatency ?? []) !== null;
 
 /** Returns the canary's latency as a multiple of stable's if a warm-up excuses it, but shows no sign of ending. */
-export const findEndlessWarmUp = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): number | null => {
+export const findEndlessWarmUp = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): number | null => {
   const canary = measureWarmUp('latency', metric)?.extraLatency ?? [];
   if (canary.length < 3 || getKnownWarmUp(rollout).extraLatency.length === 0) return null;
   const { last, change } = measureHalves(canary, Math.min(MIN_AGE_GROUPS, canary.length), canary.length);
@@ -57,7 +57,7 @@ export const findEndlessWarmUp = (rollout: Rollout, spec: EvidenceSpec, metric: 
 };
 
 /** True if a slowdown by this factor matters, and the mean is what the user asked to compare. */
-const isRelevant = (spec: EvidenceSpec, { latencyProfiles }: MetricState, factor: number): boolean => {
+const isRelevant = (spec: PlannedCounter, { latencyProfiles }: MetricState, factor: number): boolean => {
   if (spec.kind !== 'latency' || spec.bound !== null || !isComparedWithStable(spec)) return false;
   const stableMean = compareMeanLatency(latencyProfiles?.allCounts ?? {})?.referenceMean ?? 0;
   return (factor - 1) * stableMean * (getMsPerHistogramUnit(spec) ?? Infinity) >= RELEVANT_SLOWDOWN.ms;

@@ -1,7 +1,7 @@
 // Decides what the latency of the newest pods means for a slowdown.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { LatencySpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../base/model/planned-metric.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
@@ -50,7 +50,7 @@ const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Co
 
 export const assessNewPods = (
   rollout: Rollout,
-  spec: LatencySpec,
+  spec: PlannedLatency,
   metric: MetricState,
   hasRepairs: boolean,
 ): NewPodAssessment => {

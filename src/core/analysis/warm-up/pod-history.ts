@@ -1,7 +1,7 @@
 // Records how each pod of the version under test has fared since its first request.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { MAX_TRACKED_PODS } from '../../../base/model/pod-health.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -67,7 +67,7 @@ const appendPeriod = (periods: readonly PodPeriod[], next: PodPeriod): readonly 
  * scrape waits until there are some. `referenceReadings` are that version's recent scrapes.
  */
 export const updatePodHistory = (
-  spec: EvidenceSpec,
+  spec: PlannedCounter,
   { podHistory, counts, versionUnderTest }: MetricState,
   agedReadings: readonly AgedReading[],
   referenceReadings: readonly ScrapeReading[],

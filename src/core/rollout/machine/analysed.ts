@@ -1,18 +1,17 @@
 // Decides whether a canary was analysed: a metric that could have stopped it must have had data about it.
 
 import { LOGS_METRIC_NAME } from '../../../base/model/logs.ts';
-import { isRouterWatch, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { NotAnalysedCause } from '../../../base/model/not-analysed.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { getQueryScope } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasConclusiveVerdict } from './steps.ts';
 
-const canMetricStopCanary = (spec: MetricSpec): boolean =>
+const canMetricStopCanary = (spec: PlannedMetric): boolean =>
   spec.kind !== 'measured' || spec.flaw === undefined || spec.replacement !== undefined;
 
-const listDecidingMetrics = ({ metrics }: Plan): readonly MetricSpec[] =>
-  metrics.filter((spec) => !spec.dryRun && !isRouterWatch(spec));
+const listDecidingMetrics = ({ metrics }: Plan): readonly PlannedMetric[] => metrics.filter((spec) => !spec.dryRun);
 
 /** Returns why no canary of this plan can be analysed, or null if that depends on its data. */
 export const findWhyPlanCannotAnalyse = (plan: Plan): NotAnalysedCause | null => {
@@ -56,7 +55,7 @@ export const findWhyNotAnalysed = (rollout: Rollout): NotAnalysedCause | null =>
 
   const measured = listDecidingMetrics(plan).filter(({ name }) => hasMetricSeenCanary(rollout, name));
   if (measured.length === 0) return 'no-data';
-  const readsCanary = (spec: MetricSpec): boolean =>
+  const readsCanary = (spec: PlannedMetric): boolean =>
     getQueryScope(
       spec,
       analysis.metrics.find(({ name }) => name === spec.name),

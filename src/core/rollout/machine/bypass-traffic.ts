@@ -1,5 +1,5 @@
-import { isRouterWatch, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
@@ -33,10 +33,13 @@ const MAX_LOOKBACK_MS: Ms = 5 * 60_000;
  * Returns the first metric that counts all requests, or null if there is none. Metrics from a provider that reports late,
  * in time buckets, are skipped.
  */
-const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
+const findRequestCountMetric = ({ metrics }: Plan): PlannedMetric | null =>
   metrics.find(
     (spec) =>
-      spec.kind !== 'measured' && spec.provider === undefined && !isRouterWatch(spec) && !selectsSomeRoutes(spec),
+      spec.kind !== 'measured' &&
+      spec.source !== 'vendor' &&
+      !(spec.origin === 'added' && spec.source === 'router') &&
+      !selectsSomeRoutes(spec),
   ) ?? null;
 
 /**

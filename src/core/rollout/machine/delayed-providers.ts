@@ -10,7 +10,7 @@ import {
 } from '../../../base/model/buckets.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { findDelayedErrorProvider, findDelayedProvider } from '../../../base/model/provider-delay.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
@@ -62,7 +62,7 @@ export const getProviderDataReadyTime = (rollout: Rollout): Ms => {
 /** True if a metrics provider that reports late, in time buckets, has not yet been queried for the end of the step. */
 export const isAwaitingDelayedData = (
   rollout: Rollout,
-  { provider }: MetricSpec,
+  { provider }: PlannedMetric,
   { nextQueryAt }: MetricState,
 ): boolean => provider !== undefined && nextQueryAt <= getProviderDataReadyTime(rollout);
 
@@ -70,7 +70,11 @@ export const isAwaitingDelayedData = (
  * Describes the data that the metrics provider still lacks. Returns null if nothing is missing, or if
  * `on-no-data: ignore` lets the step end without the data.
  */
-export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
+export const describeMissingProviderData = (
+  rollout: Rollout,
+  spec: PlannedMetric,
+  state: MetricState,
+): string | null => {
   const { provider, name, onNoData } = spec;
   if (
     provider === undefined ||
@@ -87,7 +91,7 @@ export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, 
  * True if the metric can have data for the current weight. A provider that aggregates in time buckets must first have
  * reported one full bucket at that weight.
  */
-export const hasDataForCurrentWeight = (rollout: Rollout, { provider }: MetricSpec, state: MetricState): boolean =>
+export const hasDataForCurrentWeight = (rollout: Rollout, { provider }: PlannedMetric, state: MetricState): boolean =>
   provider === undefined ||
   getLastReportedTimeBucketEnd(rollout, state) >= getFirstTimeBucketEndAtCurrentWeight(rollout, provider);
 

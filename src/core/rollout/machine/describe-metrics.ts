@@ -1,6 +1,7 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
-import { findQueryGate } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
+import { findQueryGate } from '../../../base/model/planned-metric.ts';
 import type { QueryGate } from '../../../base/model/query-gate.ts';
 import { formatQueryValue, getQueryScope, isMetricInUse } from '../../../base/model/query-value.ts';
 import {
@@ -16,8 +17,6 @@ import { getVersionUnderTest } from '../../analysis/samples.ts';
 import { describeStepLogErrors } from './logs.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
 import { toStepMetric } from './steps.ts';
-
-type PlannedMetric = Rollout['plan']['metrics'][number];
 
 /** Summarises all metrics at the current weight for one log line. Returns '' if there are no metrics. */
 export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>

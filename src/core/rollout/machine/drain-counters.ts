@@ -1,7 +1,6 @@
 // Confirms that the canary has drained when a rollout has only `query` metrics, by reading the counters behind those
 // queries.
 
-import { isRouterWatch } from '../../../base/model/metric-spec.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { updateMetrics } from '../../../base/model/update-rollout.ts';
@@ -29,11 +28,11 @@ export const getIdleScrapesNeededForDrain = (scrapeIntervalMs: Ms): number =>
  * True if the drain must be confirmed from the raw counters behind the `query` metrics, because no other metric counts
  * the canary's requests.
  */
-export const shouldReadDrainCounters = ({ stage, plan, traffic, reason }: Rollout): boolean =>
+export const shouldReadDrainCounters = ({ stage, plan, traffic }: Rollout): boolean =>
   stage.name === 'drain' &&
   traffic.desired.canary === 0 &&
   plan.capabilities.splitUnit === 'requests' &&
-  plan.metrics.every((spec) => spec.kind === 'measured' || (isRouterWatch(spec) && reason?.metric !== spec.name));
+  plan.metrics.every(({ kind }) => kind === 'measured');
 
 const getDrainStartTime = ({ stage }: Rollout): Ms => stage.verifiedAt ?? stage.since;
 

@@ -1,7 +1,7 @@
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../../base/model/default-weights.ts';
 import { getMetricEntryName } from '../../../base/model/metric-label.ts';
-import { findQueryGate, hasRelativeThreshold, type MetricSpec } from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
 import {
   type Calibration,
   getNewVersionReplicas,
@@ -12,6 +12,8 @@ import {
   type RunInfo,
   type Timings,
 } from '../../../base/model/plan.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
+import { findQueryGate } from '../../../base/model/planned-metric.ts';
 import { toReplicaSteps } from '../../../base/model/pod-share.ts';
 import { getStepBucketWaitMs } from '../../../base/model/provider-delay.ts';
 import { countWeightsAfterSteps } from '../../../base/model/serving.ts';
@@ -62,8 +64,7 @@ export interface PlanInputs {
   /** The minimum time between two counter queries to the metrics provider. */
   readonly minPollIntervalMs: Ms;
   readonly directScrape?: Plan['directScrape'] | undefined;
-  /** The configured metrics, with presets expanded. */
-  readonly metrics: readonly MetricSpec[];
+  readonly metrics: readonly PlannedMetric[];
   /** The calibration from stable's history, for each metric that uses the sequential test. */
   readonly calibrations: Readonly<Record<string, Omit<Calibration, 'evidenceWeight'>>>;
   /** The number of objects that one routine poll of the cluster reads during a step. */
@@ -166,7 +167,7 @@ const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
  */
 const checkStableHasTrafficToCompare = (
   steps: readonly StepSpec[],
-  metrics: readonly MetricSpec[],
+  metrics: readonly PlannedMetric[],
   hasBaseline: boolean,
 ): Finding | null => {
   const relativeMetric = metrics.find((metric) => {
@@ -180,7 +181,7 @@ const checkStableHasTrafficToCompare = (
       : 'Keep the weights below 100 and remove `keep-stable`, or use `max`';
     return createFinding('weights-without-baseline', { where: 'weights', message, advice });
   }
-  const countedMetric = metrics.find((metric) => findQueryGate(metric) === null && !metric.dryRun);
+  const countedMetric = metrics.find((metric) => metric.judge === 'comparison' && !metric.dryRun);
   // With `route: selector`, a first weight of 100% is allowed, because the step at weight 0 before it measures stable's
   // baseline.
   if (countedMetric !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
@@ -333,7 +334,7 @@ const buildPlannedAnalysis = (spec: AnalysisSpec, inputs: PlanInputs): PlannedAn
 };
 
 const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
-  const scrapeMs = inputs.scrapeIntervalMs ?? (spec.metrics.length === 0 ? 1_000 : DEFAULT_SCRAPE_INTERVAL_MS);
+  const scrapeMs = inputs.scrapeIntervalMs ?? (inputs.metrics.length === 0 ? 1_000 : DEFAULT_SCRAPE_INTERVAL_MS);
   const counterIntervalMs = inputs.counterIntervalMs ?? scrapeMs;
   const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
   return {

@@ -1,8 +1,9 @@
 import type { SickPod } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
-import { isComparedWithStable, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Observation } from '../../../base/model/observation.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
+import { isComparedWithStable } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -219,7 +220,7 @@ const MAX_QUERY_INTERVAL_MS: Ms = 5_000;
 /** A stage that only waits for the next scrape asks for it at least this often. */
 const MAX_QUERY_INTERVAL_FOR_SCRAPE_MS: Ms = 2_000;
 
-const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
+const getQueryIntervalMs = (rollout: Rollout, spec: PlannedMetric, now: Ms): Ms => {
   if (spec.kind === 'measured') return spec.intervalMs;
   const { counterIntervalMs } = rollout.plan.timings;
   const sampleMs = Math.min(rollout.plan.timings.queryIntervalMs, MAX_QUERY_INTERVAL_MS);

@@ -2,12 +2,12 @@
 
 import { hasMatchStep, isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { EvidenceSpec } from '../../../base/model/metric-spec.ts';
-import { isCountingResponses } from '../../../base/model/metric-spec.ts';
+import { areCountsComplete } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { canAnswer, isCountingResponses } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse, selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatCount, formatWeight } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../base/util/units.ts';
@@ -19,17 +19,24 @@ import { computeMeasuredShare, computeScrapedPodShare } from '../../analysis/sam
  */
 export const MIN_MEANINGFUL_REQUESTS = 20;
 
-/** Lists the metrics that count requests. Recognised queries come last, because one may count a single route. */
+/**
+ * Lists the metrics that count requests. A recognised query may count a single route, and so comes after the team's
+ * other metrics. Added sources come last, and only while they have data.
+ */
 export const listRequestCountMetrics = (rollout: Rollout): readonly MetricState[] => {
   const { plan, analysis } = rollout;
-  const rank = ({ gate, signals }: EvidenceSpec): number =>
-    gate === undefined || gate.isRouterWatch ? 0 : 2 - Number(isPresetCheckEnabled(signals, 'unanswered'));
+  const rank = (spec: PlannedCounter): number => {
+    if (spec.origin === 'added') return 3;
+    return spec.origin === 'query' ? 2 - Number(canAnswer(spec, 'share')) : 0;
+  };
+  const isReadable = (spec: PlannedCounter, metric: MetricState): boolean =>
+    spec.origin !== 'added' || (metric.noDataSince === null && areCountsComplete(metric));
   return plan.metrics
     .filter((spec) => spec.kind !== 'measured')
-    .filter((spec) => spec.gate === undefined || isCountingResponses(spec))
+    .filter((spec) => spec.origin !== 'query' || isCountingResponses(spec))
     .filter(({ name }) => isMetricInUse(rollout, name))
     .sort((a, b) => Number(selectsSomeRoutes(a)) - Number(selectsSomeRoutes(b)) || rank(a) - rank(b))
-    .flatMap((spec) => analysis.metrics.filter(({ name }) => name === spec.name));
+    .flatMap((spec) => analysis.metrics.filter((metric) => metric.name === spec.name && isReadable(spec, metric)));
 };
 
 const findTrafficShareMetric = (rollout: Rollout): MetricState | undefined => listRequestCountMetrics(rollout)[0];
@@ -119,13 +126,11 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   if (observed === null || capabilities.splitUnit === 'pods' || (target.preview?.pod === null && !hasMatchStep(target)))
     return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
-  const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;
-  // A metric that sees only some of the requests gives no reliable traffic share. That happens when several worker
-  // processes share one metrics port.
-  if (isPreset ? state.hasCounterDrop : state.hasStableCounterDrop) return null;
+  // Health checks that nobody declared can raise an added source's share, and only complete counts give a share at all.
+  if (spec === undefined || spec.origin === 'added' || !areCountsComplete(state)) return null;
   const expectedShare = rollout.traffic.desired.canary / ALL_TRAFFIC;
   const standardError = Math.sqrt((expectedShare * (1 - expectedShare)) / observed.requests);
-  const minTolerance = isPreset ? estimateStickyClientShare(state) : 0.03;
+  const minTolerance = spec.origin !== 'counters' && spec.work === 'requests' ? estimateStickyClientShare(state) : 0.03;
   const tolerance =
     Math.max(minTolerance, 4 * standardError) + (1.5 * expectedShare * (1 - expectedShare)) / observed.scrapes;
   // A recheck has shown that the router obeys the weight, and that a client's requests stay on the canary.

@@ -1,12 +1,8 @@
 // Decides whether the first step begins with a trickle, and at which weight.
 
-import {
-  type EvidenceSpec,
-  isCountingResponses,
-  isRouterWatch,
-  type MetricSpec,
-} from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import type { PlannedCounter, PlannedMetric } from '../../../base/model/planned-metric.ts';
+import { isCountingResponses } from '../../../base/model/planned-metric.ts';
 import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import { PROBES_PER_POD_PER_SECOND } from '../../../base/model/trickle.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
@@ -23,15 +19,13 @@ const MAX_RISE_ABOVE_MEAN = 5;
 /** A shorter step has no room for both a trickle and its own weight. */
 const MIN_INTERVAL_MS: Ms = 20_000;
 
-const canShowResponses = (spec: MetricSpec): spec is EvidenceSpec =>
+const canShowResponses = (spec: PlannedMetric): spec is PlannedCounter =>
   spec.kind !== 'measured' &&
   isCountingResponses(spec) &&
-  (spec.countedWork ?? 'requests') === 'requests' &&
-  spec.provider === undefined &&
+  spec.work === 'requests' &&
   !spec.dryRun &&
-  // A trickle waits for data, which this user has allowed to be missing.
-  spec.onNoData !== 'ignore' &&
-  !isRouterWatch(spec) &&
+  // A trickle waits for data, which this team has allowed to be missing.
+  (spec.onNoData !== 'ignore' || spec.origin === 'added') &&
   !selectsSomeRoutes(spec);
 
 const canTrickleWork = ({ target, capabilities, analysis, load }: Plan): boolean =>
@@ -49,7 +43,9 @@ const canTrickleWork = ({ target, capabilities, analysis, load }: Plan): boolean
 export const planTrickle = (plan: Plan): NonNullable<Plan['trickle']> | null => {
   const [first] = plan.steps;
   const candidates = plan.metrics.filter(canShowResponses);
-  const metric = candidates.find(({ kind }) => kind === 'counted') ?? candidates[0];
+  // A router counts no probes, and also counts the requests that hang.
+  const errorMetrics = candidates.filter(({ kind }) => kind === 'counted');
+  const metric = errorMetrics.find(({ source }) => source === 'router') ?? errorMetrics[0] ?? candidates[0];
   if (first === undefined || first.intervalMs < MIN_INTERVAL_MS || metric === undefined) return null;
   const { history } = getMetricCalibration(plan.analysis, metric.name);
   // Right after a release, the mean includes the time in which that release's canary had the traffic.

@@ -1,7 +1,7 @@
 // Decides when each metric is queried, and for which time range.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { SampleRequest } from '../../../base/model/sample.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
@@ -26,7 +26,7 @@ interface MetricDueTime {
   readonly dueAt: Ms;
 }
 
-const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms => {
+const getMetricDueTime = (rollout: Rollout, spec: PlannedMetric, state: MetricState): Ms => {
   if (spec.kind !== 'measured')
     return lacksEndOfStepSample(rollout, state)
       ? Math.min(state.nextQueryAt, rollout.stage.countedUntil)

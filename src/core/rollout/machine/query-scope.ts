@@ -2,7 +2,7 @@
 
 import { toStoredWarning } from '../../../base/findings/finding.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric, PlannedQuery } from '../../../base/model/planned-metric.ts';
 import { describeQueryFlaw } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { type Sample, toScopeSampleName } from '../../../base/model/sample.ts';
@@ -36,13 +36,13 @@ export const recordQueryScopes = (before: Rollout, samples: readonly Sample[]): 
   return rollout;
 };
 
-const toServiceWideReplacement = ({ replacement, readsOnlyOwnPods }: MeasuredSpec): MetricSpec | undefined => {
-  if (replacement?.gate === undefined || !readsOnlyOwnPods) return undefined;
+const toServiceWideReplacement = ({ replacement, readsOnlyOwnPods }: PlannedQuery): PlannedMetric | undefined => {
+  if (replacement === undefined || replacement.judge === 'comparison' || !readsOnlyOwnPods) return undefined;
   const { flaw: _, ...gate } = replacement.gate;
-  return { ...replacement, gate: { ...gate, isServiceWide: true } };
+  return { ...replacement, judge: 'thresholds', gate: { ...gate, isServiceWide: true } };
 };
 
-const replaceMetric = (rollout: Rollout, index: number, spec: MetricSpec): Rollout => {
+const replaceMetric = (rollout: Rollout, index: number, spec: PlannedMetric): Rollout => {
   const plan = { ...rollout.plan, metrics: rollout.plan.metrics.with(index, spec) };
   const replaced = updateMetrics({ ...rollout, plan }, [spec.name], () =>
     createMetricState(spec.name, listAnalysedBounds(spec, plan.analysis)),
@@ -57,7 +57,7 @@ const replaceMetric = (rollout: Rollout, index: number, spec: MetricSpec): Rollo
  * True if a query counts the requests of stable's pods, and the canary should have such series by now. A canary that
  * hangs has none, and must not pass on stable's value.
  */
-export const isAwaitingQueryScope = (rollout: Rollout, spec: MetricSpec, metric: MetricState): boolean => {
+export const isAwaitingQueryScope = (rollout: Rollout, spec: PlannedMetric, metric: MetricState): boolean => {
   const { stage, step, plan, traffic } = rollout;
   if (spec.kind !== 'measured' || spec.replacement?.signals?.podLabel == null || metric.readsCanary) return false;
   if (spec.replacement.onNoData === 'ignore') return false;

@@ -1,6 +1,6 @@
 import { getFirstFullTimeBucketEnd } from '../../../base/model/buckets.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric, PlannedQuery } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -107,7 +107,7 @@ const getScrapeMarginMs = ({ pointsPerPod }: ScrapeRequirement): Ms => (pointsPe
  */
 const findStepScrapeRequirement = (
   rollout: Rollout,
-  spec: MeasuredSpec,
+  spec: PlannedQuery,
   verifiedAt: Ms,
 ): StepScrapeRequirement | null => {
   const { plan } = rollout;
@@ -166,7 +166,7 @@ export const getScrapeTimeQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
 /** Returns when a `query` metric may first be measured at the weight that was set at `verifiedAt`. */
 export const getMeasurementDueTime = (
   rollout: Rollout,
-  spec: MeasuredSpec,
+  spec: PlannedQuery,
   metric: MetricState,
   verifiedAt: Ms,
 ): Ms => {
@@ -180,7 +180,7 @@ export const getMeasurementDueTime = (
 };
 
 /** Returns when to query the provider for the pods' scrape times, or Infinity if the metric is not waiting for them. */
-export const getScrapeQueryTime = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
+export const getScrapeQueryTime = (rollout: Rollout, spec: PlannedQuery, metric: MetricState, verifiedAt: Ms): Ms => {
   if (metric.measurementsInStep > 0 || spec.provider !== undefined) return Number.POSITIVE_INFINITY;
   const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || wereAllPodsScraped(rollout, metric, requirement)) return Number.POSITIVE_INFINITY;
@@ -191,7 +191,7 @@ export const getScrapeQueryTime = (rollout: Rollout, spec: MeasuredSpec, metric:
 };
 
 /** True if the metric's query window must contain no data from before the current weight. */
-export const shouldLimitQueryToCurrentWeight = (rollout: Rollout, spec: MetricSpec): boolean =>
+export const shouldLimitQueryToCurrentWeight = (rollout: Rollout, spec: PlannedMetric): boolean =>
   spec.kind === 'measured' &&
   findScrapeRequirement(rollout.plan, getStepIndexOrTrafficReturnStage(rollout), spec.query)?.isWindowWithinStep ===
     true;

@@ -2,8 +2,8 @@ import { LOGS_METRIC_NAME } from '../../../base/model/logs.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import { withMetricTitle } from '../../../base/model/metric-label.ts';
-import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import { findLastControlEnd } from '../../../base/model/recheck.ts';
@@ -39,13 +39,14 @@ export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
   phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirroringStep(plan.steps[step]);
 
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
-export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
+export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [PlannedMetric, MetricState])[] => {
   if (rollout.plan.analysis.mode === 'dry-run') return [];
   if (isZeroWeightStep(rollout) && !isCountingMatchStep(rollout)) return [];
-  const metrics: [MetricSpec, MetricState][] = [];
+  const metrics: [PlannedMetric, MetricState][] = [];
   for (const spec of rollout.plan.metrics) {
     const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
-    if (state !== undefined && !spec.dryRun && isMetricInUse(rollout, spec.name)) metrics.push([spec, state]);
+    if (state === undefined || spec.dryRun) continue;
+    if (isMetricInUse(rollout, spec.name) || state.verdict.kind === 'failed') metrics.push([spec, state]);
   }
   return metrics;
 };
@@ -85,7 +86,7 @@ export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[]
 };
 
 /** Returns why one metric keeps the step from ending, or null if it does not. */
-const findMetricWait = (rollout: Rollout, spec: MetricSpec, state: MetricState): MetricWait | null => {
+const findMetricWait = (rollout: Rollout, spec: PlannedMetric, state: MetricState): MetricWait | null => {
   const { name, onNoData } = spec;
   const { verdict, noDataSince, noDataReason } = state;
   if (noDataSince !== null) {
@@ -209,7 +210,7 @@ export const hasSuspectMetric = (rollout: Rollout): boolean =>
 export const findQueryBeyondThreshold = (rollout: Rollout): MetricState | undefined =>
   listMetricsThatCanFailRollout(rollout).find(([spec, state]) => isBeyondThreshold(spec, state))?.[1];
 
-const isBeyondThreshold = ({ kind }: MetricSpec, { verdict, queryWindow }: MetricState): boolean =>
+const isBeyondThreshold = ({ kind }: PlannedMetric, { verdict, queryWindow }: MetricState): boolean =>
   verdict.kind === 'held' && (kind === 'measured' || queryWindow?.breach !== undefined);
 
 /**
@@ -231,12 +232,12 @@ const isAwaitingFirstScrape = ({ analysis, stage, plan }: Rollout, name: string)
   analysis.metrics.some((metric) => metric.name === name && metric.streams.length > 0 && metric.sampledAt === null) &&
   stage.countedUntil < (stage.verifiedAt ?? stage.since) + 2 * plan.timings.counterIntervalMs;
 
-const getFailedMetricCode = ({ plan }: Rollout, spec: MetricSpec, cause: MetricVerdict['cause']): ReasonCode => {
-  if (cause !== 'no-users') return cause === 'not-scraped' ? 'metric-no-data' : 'metric-failed';
+const getFailedMetricCode = ({ plan }: Rollout, spec: PlannedMetric, cause: MetricVerdict['cause']): ReasonCode => {
+  if (cause === 'not-scraped' || cause === 'shared-counters') return 'metric-no-data';
+  if (cause !== 'no-users') return 'metric-failed';
   // Workflows rely on this code for their own counters, if a router's weight sends the canary nothing.
-  const isOwnCounter = spec.kind !== 'measured' && spec.signals === undefined;
   const isSplitByRequest = plan.capabilities.splitUnit === 'requests' && !hasStickySessions(plan.target);
-  return isOwnCounter && isSplitByRequest ? 'weight-not-confirmed' : 'metric-no-data';
+  return spec.origin === 'counters' && isSplitByRequest ? 'weight-not-confirmed' : 'metric-no-data';
 };
 
 /**
@@ -322,13 +323,16 @@ const buildNoDataReason = (metric: string, why: string, waitedMs: Ms): Reason =>
 });
 
 /**
- * Adds the likely causes to a no-data message if a metric preset has data for stable but none for the canary. A
- * preset's selectors are known to be right, so few causes remain.
+ * Adds the likely causes to a no-data message if a metric counts stable's requests but none of the canary's.
  */
 const withLikelyNoDataCauses = (rollout: Rollout, reason: Reason): Reason => {
   const [spec, state] = listMetricsThatCanFailRollout(rollout).find(([{ name }]) => name === reason.metric) ?? [];
-  const isPreset = spec !== undefined && spec.kind !== 'measured' && spec.signals !== undefined;
-  if (!isPreset || state === undefined || state.total.canary.requests > 0 || state.step.stable.requests === 0)
+  if (
+    spec?.work !== 'requests' ||
+    state === undefined ||
+    state.total.canary.requests > 0 ||
+    state.step.stable.requests === 0
+  )
     return reason;
   const causes =
     'Either the canary receives no traffic, does not respond or is not scraped, or its metrics were renamed';

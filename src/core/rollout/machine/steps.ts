@@ -1,6 +1,6 @@
 import type { CountsByVersion, RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { LatencySpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse, scaleStatistic } from '../../../base/model/query-value.ts';
 import { toReportedCounts, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
@@ -120,7 +120,7 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
       failures: null,
     };
   }
-  if (spec.kind === 'latency' && spec.gate === undefined && hasOnlyMeanLatency(spec, metric)) {
+  if (spec.kind === 'latency' && spec.judge === 'comparison' && hasOnlyMeanLatency(spec, metric)) {
     const means = compareMeanLatency(metric.latencyProfiles?.decayedCounts ?? {});
     const unitMs = getMsPerHistogramUnit(spec);
     const values = means && {
@@ -136,12 +136,12 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     unit: null,
     ...toStepCounts(toReportedCountsByVersion(metric.step)),
     ...(assumedProbes && { minCanaryUserRequests: Math.round(requests) }),
-    ...(spec.gate && { ...metric.lastValues, unit: spec.gate.unit }),
-    ...(spec.gate && spec.kind === 'latency' && { failures: null }),
+    ...(spec.judge !== 'comparison' && { ...metric.lastValues, unit: spec.gate.unit }),
+    ...(spec.judge !== 'comparison' && spec.kind === 'latency' && { failures: null }),
   };
 };
 
-const formatStepLatency = (spec: LatencySpec, { stepHistogram, step }: MetricState): Pick<StepMetric, 'latency'> => {
+const formatStepLatency = (spec: PlannedLatency, { stepHistogram, step }: MetricState): Pick<StepMetric, 'latency'> => {
   if (stepHistogram === undefined) return {};
   const statistic = spec.form === undefined ? 'p99' : 'mean';
   const format = (version: VersionRole): string | null => {
@@ -198,7 +198,7 @@ export const addGapToEndedStep = (rollout: Rollout, before: readonly MetricState
     const verdict = { verdict: 'ignored', odds: null, explanation: `not analysed after ${formatTime(since)}` } as const;
     const counts = toStepCounts({ canary: addGap('canary'), stable: addGap('stable') });
     const spec = rollout.plan.metrics.find(({ name }) => name === stepMetric.name);
-    const formula = spec?.kind === 'counted' ? spec.gate?.formula : undefined;
+    const formula = spec?.kind === 'counted' && spec.judge !== 'comparison' ? spec.gate.formula : undefined;
     const toValue = (ratio: number | null): number | null =>
       ratio === null || !formula ? ratio : scaleStatistic(formula, ratio);
     return { ...stepMetric, ...verdict, ...counts, canary: toValue(counts.canary), stable: toValue(counts.stable) };

@@ -3,7 +3,6 @@
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import { withMetricTitle } from '../../../base/model/metric-label.ts';
-import { findQueryGate } from '../../../base/model/metric-spec.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout, Wait } from '../../../base/model/rollout.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
@@ -35,7 +34,7 @@ export const listWaitsForStableBaseline = (rollout: Rollout): readonly EvidenceW
   const waits: EvidenceWait[] = [];
   for (const { name, streams, noDataReason } of listMetricsNeedingBaseline(rollout)) {
     const stableRequests = streams[0]?.total.stable.requests ?? 0;
-    const isQuery = findQueryGate(rollout.plan.metrics.find((spec) => spec.name === name)) !== null;
+    const isQuery = rollout.plan.metrics.some((spec) => spec.name === name && spec.origin === 'query');
     if (isQuery || stableRequests >= minRequests) continue;
     const shortfallText = `stable had ${formatCount(stableRequests)} of the ${formatCount(minRequests)} requests that the baseline needs`;
     waits.push({

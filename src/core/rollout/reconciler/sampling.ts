@@ -3,6 +3,7 @@ import { bindEndpointPlaceholders, bindEndpointQueryPlaceholders } from '../../.
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { getStaticPlaceholderValues } from '../../../base/model/placeholder-names.ts';
 import { bindPlaceholders, findPlaceholders } from '../../../base/model/placeholders.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { type BoundQuery, type Sample, toScopeSampleName } from '../../../base/model/sample.ts';
 import type { Placeholder } from '../../../base/model/spec.ts';
@@ -173,7 +174,8 @@ export const bindMetricQueries = (
     const values = buildPlaceholderValues(target, version, pods[version], options.windowMs);
     const common = {
       metric: spec.name,
-      version: version,
+      version,
+      ...(spec.source !== undefined && { source: spec.source }),
       replicaLabels: spec.replicaLabels,
       podList: workload.getPodsRef(cache, target, version),
       ...(spec.kind !== 'measured' &&
@@ -231,8 +233,11 @@ export const treatScaledToZeroAsIdle = (sample: Sample, metrics: readonly Metric
 /** Names the inputs that this job lacks for querying these metrics, or returns null if it has all of them. */
 export const findMissingMetricInputs = (
   source: MetricsProvider | null,
-  metrics: readonly MetricSpec[],
-): string | null =>
-  source === null && metrics.length > 0
-    ? '`prometheus` or `scrape`'
-    : (source?.describeMissingInputs?.(metrics) ?? null);
+  metrics: readonly PlannedMetric[],
+): string | null => {
+  const needed = metrics.filter(
+    (metric) => metric.origin !== 'added' && !['pods', 'access-log'].includes(metric.source),
+  );
+  if (needed.length === 0) return null;
+  return source === null ? '`prometheus` or `scrape`' : (source.describeMissingInputs?.(needed) ?? null);
+};

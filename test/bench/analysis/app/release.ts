@@ -178,7 +178,7 @@ const analyseWeight = async (
   state.weight = rollout.traffic.desired.canary;
   const isTrickle = rollout.stage.name === 'trickle';
   const isWaiting = (): boolean => {
-    if (isTrickle) return !isTrickleOver(rollout);
+    if (isTrickle) return !isTrickleOver(rollout, state.now);
     if (step === undefined)
       return describeWaitForMetricsAtWeight(rollout, state.now) !== null || hasSuspectMetric(rollout);
     return rollout.stage.heldMs < intervalMs || listReasonsStepMustWait(rollout).length > 0;

@@ -1,4 +1,5 @@
 // Resolves `preset: auto` against the pages of real exporters. recorded/README.md says how they were made.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -14,6 +15,7 @@ import { ok } from '../../../../src/base/util/units.ts';
 import { getSelectorMetricName } from '../../../../src/preflight/metrics/preset-findings.ts';
 import { withDetectedLabelsAndProbes } from '../../../../src/preflight/metrics/preset-signals.ts';
 import { resolvePresets } from '../../../../src/preflight/metrics/presets.ts';
+import { resolvePresetMetric } from '../../../../src/preflight/metrics/resolve-metrics.ts';
 import { EDGE_ROUTERS } from '../../../e2e/suites/edge-routers/routers.ts';
 import { buildThreeStepPlan } from '../../core/rollout/plan.ts';
 
@@ -100,7 +102,11 @@ const countUnmarkedRequests = async (recording: Recording, section: 'IDLE' | 'SE
     points: [[0, value] as const],
   }));
   const current: Sample = { kind: 'counters', metric: errorRate.name, version: 'stable', requests, failures: [] };
-  const { signals } = withDetectedLabelsAndProbes(errorRate, { history: null, current }, [HEALTH_PROBE]);
+  const { signals } = withDetectedLabelsAndProbes(
+    resolvePresetMetric(errorRate, 'preset'),
+    { history: null, current },
+    [HEALTH_PROBE],
+  );
   const unmarkedSeries = selectSeries(readPage(recording, section), errorRate.requests, recording).filter(
     ({ labels }) => !isProbeRoute(readRouteFromLabels(labels, signals?.routeLabels ?? [])),
   );

@@ -31,6 +31,8 @@ const DELETED_KEYS: readonly RegExp[] = [
   /^plan\.uids\b|\.ceiling\.reference$|\.(warmUpMs|oldestPodRequests)$/,
   // This object had only one key in use, which has taken its place.
   /\b(evidence|errors|latency|size)\.ceiling$/,
+  // A metric's `origin`, `work` and `questions`, and the `quality` of its counts, are worked out from these.
+  /\.(countedWork|isRouterWatch|isPartial|hasCounterDrop|hasStableCounterDrop)$/,
   // The Secret with the key is found without this name.
   /\bkeyOwner$/,
 ];

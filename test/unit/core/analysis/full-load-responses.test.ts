@@ -28,7 +28,8 @@ const findCause = (sessions: object, canary: object[], stable: object[] = []) =>
     traffic: { countsByStep: [{ step: 0, ms: 60_000, canary: 1_500, stable: 4_500 }] },
     recentScrapes: { readings: { canary, stable } },
   } as unknown as MetricState;
-  return checkResponsesAtFullLoad(rollout, { ...COUNTED_ERROR_METRIC, countedWork: 'requests' }, metric)?.cause;
+  return checkResponsesAtFullLoad(rollout, { ...COUNTED_ERROR_METRIC, work: 'requests', questions: ['share'] }, metric)
+    ?.cause;
 };
 
 const scrape = (pod: string, fromSecond: number, toSecond: number, requests: number) => ({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { EvidenceSpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../../src/base/model/planned-metric.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
 import { inferHiddenProbes } from '../../../../src/core/analysis/service/hidden-probes.ts';
@@ -93,7 +93,7 @@ test.each([
   ];
   const history: Sample = { metric: 'other', version: 'stable', kind: 'counters', requests, failures: [] };
 
-  expect(withCountedScrapes({ signals: SIGNALS } as EvidenceSpec, [history], 'maybe').signals).toEqual({
+  expect(withCountedScrapes({ signals: SIGNALS } as PlannedCounter, [history], 'maybe').signals).toEqual({
     ...SIGNALS,
     ...expected,
   });
@@ -107,7 +107,7 @@ test.each([
 ])('with a series of %s that has %s="%s", areProbesAssumed is %s', (metric, label, value, expected) => {
   const requests = [{ id: JSON.stringify([[label, value]]), pod: 'a', points: [] }];
   const history: Sample = { metric, version: 'stable', kind: 'counters', requests, failures: [] };
-  const errors = { name: 'http: failures', signals: { ...SIGNALS, areProbesAssumed: true } } as EvidenceSpec;
+  const errors = { name: 'http: failures', signals: { ...SIGNALS, areProbesAssumed: true } } as PlannedCounter;
 
   expect(withProvenProbes(errors, [history]).signals?.areProbesAssumed).toBe(expected);
 });

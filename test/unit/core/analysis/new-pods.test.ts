@@ -1,7 +1,8 @@
 // The good releases are seeds 101 and 100 of the scenario `jit-warm-up-uneven-pods`.
+
 import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
-import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
 import type { Recheck } from '../../../../src/base/model/recheck.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { assessNewPods } from '../../../../src/core/analysis/warm-up/new-pods.ts';
@@ -26,7 +27,7 @@ test.each([
   const period = { from: 0, to: 30_000, age: 0, requests: 36, failures: 0, relativeLatency: 36 * second };
   const metric = { podHistory: { periodsByPod: { 'checkout-canary-2': [period] } } } as unknown as MetricState;
 
-  const { repeatedSlowdown } = assessNewPods(rollout, { bound: null } as LatencySpec, metric, false);
+  const { repeatedSlowdown } = assessNewPods(rollout, { bound: null } as PlannedLatency, metric, false);
 
   expect(repeatedSlowdown !== undefined).toBe(isSlow);
 });

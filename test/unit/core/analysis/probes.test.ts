@@ -1,11 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import { listPodProbes } from '../../../../src/base/kube/pod-probes.ts';
 import { detectRouteLabels, isProbeRoute } from '../../../../src/base/model/http-routes.ts';
 import type { ScrapeReading } from '../../../../src/base/model/readings.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
-import { checkMultiWorkerCounters } from '../../../../src/core/analysis/counting/no-counter.ts';
 import { withoutProbeRequests } from '../../../../src/core/analysis/counting/probes.ts';
 
 const SIGNALS: Signals = {
@@ -188,22 +186,4 @@ test.each([
   expect(listPodProbes({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers } })).toMatchObject(
     [{ path }],
   );
-});
-
-test.each([
-  ['three workers', (scrape: number) => [900, 300, 600][(scrape * scrape + (scrape >> 2)) % 3] ?? 0, true],
-  ['one process', () => 900, false],
-  ['one restart', (scrape: number) => (scrape < 30 ? 900 : -290), false],
-  ['two Prometheus replicas that respond in turn', (scrape: number) => 900 - 25 * (scrape % 2), false],
-])('warns only about counters from several workers, given a metrics port with %s', (_, offset, expectsWarning) => {
-  const points = Array.from({ length: 60 }, (_, scrape) => [scrape * 15_000, offset(scrape) + 10 * scrape] as const);
-  const history = {
-    metric: 'm',
-    version: 'stable',
-    kind: 'counters',
-    requests: [{ id: 'a', pod: 'a', points }],
-    failures: [],
-  } as const;
-
-  expect(collectFindings((report) => checkMultiWorkerCounters('m', history, report)).length > 0).toBe(expectsWarning);
 });

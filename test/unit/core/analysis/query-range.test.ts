@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MeasuredSpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedQuery } from '../../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
 import type { VersionRole } from '../../../../src/base/util/units.ts';
@@ -20,7 +20,7 @@ const NOW = ROLLOUT_START + 40_000;
 const shortenRanges = (
   query: string,
   version: VersionRole = 'canary',
-  change: Partial<MeasuredSpec> = {},
+  change: Partial<PlannedQuery> = {},
   rollout = buildRolloutAtFirstWeight(),
 ) => shortenQueryRanges(rollout, { ...P99_THRESHOLD_METRIC, query, ...change }, version, NOW);
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
-import type { EvidenceSpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedCounter } from '../../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { recordSickPod } from '../../../../src/core/analysis/comparison/sick-pod.ts';
 import {
@@ -26,7 +26,7 @@ const findSickPodLate = (): MetricState => {
   } as unknown as MetricState;
   const calibrations = { latency: { sickPod: { name: 'sick', symptom: 'slowness' } } };
   const rollout = { plan: { analysis: { calibrations } }, analysis: { metrics: [metric] } } as unknown as Rollout;
-  const spec = { kind: 'latency', name: 'latency' } as EvidenceSpec;
+  const spec = { kind: 'latency', name: 'latency' } as PlannedCounter;
   return recordSickPod(rollout, spec, metric, ['sick', 'healthy-1', 'healthy-2'].map(toScrape));
 };
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
 import { findSickPod } from '../../../../src/core/analysis/service/sick-pods.ts';
 
-const LATENCY = { kind: 'latency', histogram: 'http_request_duration_seconds_bucket' } as LatencySpec;
+const LATENCY = { kind: 'latency', histogram: 'http_request_duration_seconds_bucket' } as PlannedLatency;
 
 /** Returns three scrapes of a pod, with one mean latency in seconds for each. */
 const buildScrapes = (pod: string, means: readonly number[], requests = 50) =>

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
-import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
 import { toReferenceVersionCountKey } from '../../../../src/core/analysis/comparison/latency-profiles.ts';
 import { classifySlowdown } from '../../../../src/core/analysis/comparison/slowdown.ts';
 
-const SPEC = { kind: 'latency', unit: 'ms', bound: null } as LatencySpec;
+const SPEC = { kind: 'latency', unit: 'ms', bound: null } as PlannedLatency;
 const AFTER_MAX_HOLD = { latencyBounds: [null], mayStillWarmUp: false, hasReachedMaxHold: true };
 
 /** Stable's mean is 100 ms. */

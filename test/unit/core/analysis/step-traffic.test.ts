@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
-import type { CountedSpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedErrors } from '../../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
 import { countStepTraffic } from '../../../../src/core/analysis/counting/step-traffic.ts';
+import { PRESET_ERRORS_ROLE } from '../../../fakes/metric-roles.ts';
 import { buildTestRollout } from '../../../fakes/rollout.ts';
 
 test('with `sticky`, the first weight after a step at 0 takes its share from stable at once', () => {
@@ -23,7 +24,11 @@ test('with `sticky`, the first weight after a step at 0 takes its share from sta
   const readings = { canary: [{ ...scrape, requests: 150 }], stable: [{ ...scrape, requests: 450 }] };
   const metric = { versionUnderTest: 'canary', cursors: {}, recentScrapes: { readings } } as unknown as MetricState;
 
-  const { traffic } = countStepTraffic(rollout, { kind: 'counted', signals: {} } as CountedSpec, metric);
+  const { traffic } = countStepTraffic(
+    rollout,
+    { ...PRESET_ERRORS_ROLE, kind: 'counted', signals: {} } as unknown as PlannedErrors,
+    metric,
+  );
 
   expect(traffic?.countsByStep).toMatchObject([{ step: 1, canary: 150, stable: 150 }]);
 });

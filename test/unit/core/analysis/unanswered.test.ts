@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
-import type { MetricSpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedMetric } from '../../../../src/base/model/planned-metric.ts';
 import { findUnansweredEvidence } from '../../../../src/core/analysis/comparison/unanswered.ts';
 import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
@@ -16,7 +16,7 @@ test.each([
     name: 'errors',
     kind: 'counted',
     signals: { scrapeCounting: scrapes, probes: [PROBE, PROBE] },
-  } as unknown as MetricSpec;
+  } as unknown as PlannedMetric;
   const step = { configuredWeight: 5_000, weight: 5_000, intervalMs: 60_000, canaryReplicas: 2, needsApproval: false };
   const rollout = buildTestRollout({ plan: buildTestPlan({ metrics: [spec], steps: [step] }), step: 0 });
   const traffic = { ...rollout.traffic, desired: { ...rollout.traffic.desired, canary: 5_000 } };

@@ -1,8 +1,9 @@
 // Most curves are from releases of the scenarios `jit-warm-up-uneven-pods` and `cache-never-hits`.
+
 import { expect, test } from 'vitest';
 import { LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
-import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
 import type { Control, Recheck } from '../../../../src/base/model/recheck.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { getAgeAfterGroups } from '../../../../src/base/model/warm-up.ts';
@@ -83,7 +84,7 @@ test.each([
   } as unknown as MetricState;
   const rechecks = [{ control: buildControl([2, 2, 1.9], {}) } as Recheck];
   const rollout = updateRollout(buildTestRollout(), { analysis: { rechecks } });
-  const spec = { kind: 'latency', bound: null, unit: 'ms' } as LatencySpec;
+  const spec = { kind: 'latency', bound: null, unit: 'ms' } as PlannedLatency;
 
   expect(findEndlessWarmUp(rollout, spec, metric)).toBe(factor);
 });

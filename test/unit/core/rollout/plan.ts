@@ -1,7 +1,8 @@
 import { HPA_KIND } from '../../../../src/base/kube/objects.ts';
-import type { CountedSpec, MeasuredSpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Plan, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
+import type { PlannedErrors, PlannedQuery } from '../../../../src/base/model/planned-metric.ts';
 import type { RouterCapabilities } from '../../../../src/base/model/traffic.ts';
+import { OWN_COUNTER_ROLE, QUERY_ROLE } from '../../../fakes/metric-roles.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
 
 const REQUEST_SPLIT_CAPABILITIES: RouterCapabilities = {
@@ -24,7 +25,8 @@ export const POD_SPLIT_CAPABILITIES: RouterCapabilities = {
   supportsAllTraffic: false,
 };
 
-export const COUNTED_ERROR_METRIC: CountedSpec = {
+export const COUNTED_ERROR_METRIC: PlannedErrors = {
+  ...OWN_COUNTER_ROLE,
   kind: 'counted',
   name: 'errors',
   requests: 'requests',
@@ -37,7 +39,8 @@ export const COUNTED_ERROR_METRIC: CountedSpec = {
   slo: null,
 };
 
-export const P99_THRESHOLD_METRIC: MeasuredSpec = {
+export const P99_THRESHOLD_METRIC: PlannedQuery = {
+  ...QUERY_ROLE,
   kind: 'measured',
   name: 'p99',
   query: 'p99',

@@ -1,7 +1,7 @@
 import type { EvidenceStream, RequestCounts } from '../../../../src/base/model/evidence.ts';
 import type { MetricVerdict } from '../../../../src/base/model/metric.ts';
-import type { EvidenceSpec, LatencySpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
+import type { PlannedCounter, PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
 import { getOtherVersion } from '../../../../src/base/util/units.ts';
 import { markStepStartInTotals } from '../../../../src/core/analysis/comparison/counted-requests.ts';
 import { addRequestCounts, updateEvidence } from '../../../../src/core/analysis/comparison/evidence.ts';
@@ -12,6 +12,7 @@ import {
   getMetricCalibration,
 } from '../../../../src/core/analysis/comparison/verdict.ts';
 import { createSequentialTestState } from '../../../../src/core/analysis/counting/metric-state.ts';
+import { OWN_HISTOGRAM_ROLE } from '../../../fakes/metric-roles.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';
 
 /** The failures and requests of both versions in one poll. */
@@ -24,7 +25,7 @@ export interface PollFailureCounts {
 
 /** A metric and its polls. A latency metric uses `streams`, with one entry for each bound, instead of `intervals`. */
 export interface MetricUnderAnalysis {
-  readonly spec?: EvidenceSpec;
+  readonly spec?: PlannedCounter;
   readonly ticks?: readonly PollFailureCounts[];
   readonly streams?: readonly { readonly bound: number; readonly ticks: readonly PollFailureCounts[] }[];
   readonly calibration?: Partial<Calibration>;
@@ -33,7 +34,8 @@ export interface MetricUnderAnalysis {
   readonly had?: number;
 }
 
-export const LATENCY_HISTOGRAM_METRIC: LatencySpec = {
+export const LATENCY_HISTOGRAM_METRIC: PlannedLatency = {
+  ...OWN_HISTOGRAM_ROLE,
   kind: 'latency',
   name: 'latency',
   histogram: 'latency_bucket',

@@ -4,6 +4,7 @@ import type { Sample } from '../../../../src/base/model/sample.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
 import { withoutProbeRequests } from '../../../../src/core/analysis/counting/probes.ts';
 import { withDetectedLabelsAndProbes } from '../../../../src/preflight/metrics/preset-signals.ts';
+import { resolvePresetMetric } from '../../../../src/preflight/metrics/resolve-metrics.ts';
 
 const SCRAPE_MS = 15_000;
 const PROBE = { container: 'app', path: '/healthz', intervalMs: SCRAPE_MS, isStartup: false };
@@ -26,7 +27,8 @@ const detectSignals = (label: string, requestsByRoute: Readonly<Record<string, n
       .slice(route === '' ? 1 : 0),
   }));
   const history: Sample = { kind: 'counters', metric: 'errors', version: 'stable', requests, failures: [] };
-  return withDetectedLabelsAndProbes(METRIC, { history, current: null }, [PROBE]).signals;
+  return withDetectedLabelsAndProbes(resolvePresetMetric(METRIC, 'preset'), { history, current: null }, [PROBE])
+    .signals;
 };
 
 describe("Django's views", () => {

@@ -1,6 +1,8 @@
 // Decides which metrics can be scraped directly, by comparing a trial scrape of stable with Prometheus.
 
 import { isReadyConditionTrue } from '../../../../base/kube/conditions.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import type { ListRef } from '../../../../base/kube/refs.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../../base/model/sample.ts';
 import type { Clock } from '../../../../base/ports/clock.ts';
 import type { Cluster } from '../../../../base/ports/cluster.ts';
@@ -42,6 +44,25 @@ const declineDirectScrape = (explanation: string): DirectScrapeChoice => ({
   scraper: null,
 });
 
+export const findReadyPod = async (
+  cluster: Pick<Cluster, 'list'>,
+  podList: ListRef,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> => {
+  const listResult = await cluster.list(podList, signal);
+  if (listResult.kind !== 'ok') return undefined;
+  return listResult.value.find((pod) => isReadyConditionTrue(pod) && !pod.metadata.deletionTimestamp);
+};
+
+export const canProxyToPods = async (
+  cluster: Pick<Cluster, 'can'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const review = await cluster.can([{ verb: 'get', group: '', resource: 'pods/proxy', namespace, name: null }], signal);
+  return review.kind === 'ok' && review.value[0] === true;
+};
+
 /**
  * Chooses the metrics to scrape directly from the pods, by trying stable's queries. If there is any doubt, a metric is
  * read only from Prometheus.
@@ -53,23 +74,14 @@ export const chooseDirectScrapeMetrics = async (
   signal: AbortSignal,
 ): Promise<DirectScrapeChoice> => {
   const { cluster, clock } = options;
-  const listResult = queries[0] === undefined ? null : await cluster.list(queries[0].podList, signal);
-  const pod =
-    listResult?.kind === 'ok'
-      ? listResult.value.find((candidate) => isReadyConditionTrue(candidate) && !candidate.metadata.deletionTimestamp)
-      : undefined;
+  const pod = queries[0] && (await findReadyPod(cluster, queries[0].podList, signal));
   if (pod === undefined) return declineDirectScrape('no stable pod is available to scrape');
   const endpoints = await findMetricsEndpointCandidates(pod, cluster, signal);
   if (endpoints.length === 0)
     return declineDirectScrape(
       'no annotation, PodMonitor, ServiceMonitor or port name identifies their metrics endpoint',
     );
-  const { namespace = '' } = pod.metadata;
-  const accessReview = await cluster.can(
-    [{ verb: 'get', group: '', resource: 'pods/proxy', namespace, name: null }],
-    signal,
-  );
-  if (accessReview.kind !== 'ok' || accessReview.value[0] !== true)
+  if (!(await canProxyToPods(cluster, pod.metadata.namespace ?? '', signal)))
     return declineDirectScrape(
       "it needs `get` on `pods/proxy`, which allows any GET on any port of the namespace's pods",
     );

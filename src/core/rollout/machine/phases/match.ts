@@ -1,7 +1,6 @@
 import { describeHeaderRouting } from '../../../../base/model/header-routing.ts';
 import { isCountingMatchStep } from '../../../../base/model/matched-users.ts';
 import { getMetricLabel } from '../../../../base/model/metric-label.ts';
-import { isRouterWatch } from '../../../../base/model/metric-spec.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { toTrafficSplit } from '../../../../base/model/traffic.ts';
 import { withWarnings } from '../../../../base/model/update-rollout.ts';
@@ -25,9 +24,7 @@ const describeWaitForMatchStepMetrics = ({ plan, analysis }: Rollout): string | 
       shareScrapes + pendingShare.scrapes < MIN_SCRAPES_AFTER_MATCH &&
       // A metric without data is not awaited here, because the next step waits for it.
       noDataSince === null &&
-      plan.metrics.some(
-        (spec) => spec.name === name && spec.kind !== 'measured' && !spec.dryRun && !isRouterWatch(spec),
-      ),
+      plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured' && !spec.dryRun),
   );
   return laggingMetric === undefined
     ? null

@@ -1,6 +1,5 @@
 // The stages that move the traffic from the canary back to the updated stable.
 
-import { isRouterWatch } from '../../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../../base/model/plan.ts';
 import { getStepBucketWaitMs } from '../../../../base/model/provider-delay.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
@@ -44,9 +43,7 @@ const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null =>
 
 /** The updated stable is analysed with all traffic for as long as the canary drains, which costs no extra time. */
 const describeAnalysisDuringDrainWait = (rollout: Rollout, now: Ms): string | null => {
-  const isAnalysed =
-    !rollout.promotion.isUndoing &&
-    rollout.plan.metrics.some((spec) => spec.kind !== 'measured' && !isRouterWatch(spec));
+  const isAnalysed = !rollout.promotion.isUndoing && rollout.plan.metrics.some(({ kind }) => kind !== 'measured');
   // The canary must also have drained before it leaves the route for Helm.
   const waitsForDrain = isAnalysed || isHandedOverToHelm(rollout);
   return (

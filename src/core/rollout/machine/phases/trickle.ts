@@ -15,7 +15,7 @@ export const trickleStages: readonly StageDefinition[] = [
   }),
   defineStage('trickle', 'metric-no-data', {
     shouldRun: needsTrickle,
-    waitingFor: (rollout) => (isTrickleOver(rollout) ? null : "a scrape that shows the canary's responses"),
+    waitingFor: (rollout, now) => (isTrickleOver(rollout, now) ? null : "a scrape that shows the canary's responses"),
     // A thin trickle may need all its time although no data is missing, so a short `no-data-timeout` must not end it.
     deadlineMs: ({ timings }) => Math.max(timings.noDataTimeoutMs, MAX_TRICKLE_MS + 2 * timings.counterIntervalMs),
   }),

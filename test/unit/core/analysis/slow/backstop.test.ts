@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { deserialiseRollout, serialiseRollout } from '../../../../../src/adapters/state/saved-rollout.ts';
-import type { CountedSpec } from '../../../../../src/base/model/metric-spec.ts';
 import type { Calibration } from '../../../../../src/base/model/plan.ts';
+import type { PlannedErrors } from '../../../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import { estimateCostOfFullyBrokenCanary } from '../../../../../src/core/analysis/forecast/power.ts';
@@ -39,7 +39,7 @@ const anyCalibration: fc.Arbitrary<Calibration> = fc.record(
   { requiredKeys: ['dispersion', 'tolerance', 'evidenceWeight', 'latencyBounds', 'history'] },
 );
 
-const buildCalibratedRollout = (calibration: Calibration, spec: CountedSpec = COUNTED_ERROR_METRIC): Rollout =>
+const buildCalibratedRollout = (calibration: Calibration, spec: PlannedErrors = COUNTED_ERROR_METRIC): Rollout =>
   recordCounterTotals(
     buildRolloutAtFirstWeight({
       metrics: [spec],

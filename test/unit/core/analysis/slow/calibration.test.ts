@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { CountedSpec, LatencySpec, MetricSpec } from '../../../../../src/base/model/metric-spec.ts';
 import type { Calibration } from '../../../../../src/base/model/plan.ts';
+import type { PlannedErrors, PlannedLatency, PlannedMetric } from '../../../../../src/base/model/planned-metric.ts';
 import type { Sample } from '../../../../../src/base/model/sample.ts';
 import { calibrateMetric, computeMetricWeights } from '../../../../../src/core/analysis/service/calibration.ts';
 import { sampleCombinations } from '../../../../case-sampling.ts';
+import { OWN_COUNTER_ROLE, OWN_HISTOGRAM_ROLE, QUERY_ROLE } from '../../../../fakes/metric-roles.ts';
 import {
   type GeneratedHistoryOptions,
   generateCounterHistory,
@@ -18,20 +19,29 @@ const COMMON_METRIC_FIELDS = {
   floor: null,
   slo: null,
 } as const;
-const ERRORS: CountedSpec = { ...COMMON_METRIC_FIELDS, kind: 'counted', name: 'errors', requests: 'a', failures: 'b' };
-const LATENCY: LatencySpec = {
+const ERRORS: PlannedErrors = {
   ...COMMON_METRIC_FIELDS,
+  ...OWN_COUNTER_ROLE,
+  kind: 'counted',
+  name: 'errors',
+  requests: 'a',
+  failures: 'b',
+};
+const LATENCY: PlannedLatency = {
+  ...COMMON_METRIC_FIELDS,
+  ...OWN_HISTOGRAM_ROLE,
   kind: 'latency',
   name: 'latency',
   histogram: 'c',
   bound: null,
   unit: 's',
 };
-const CPU: MetricSpec = {
+const CPU: PlannedMetric = {
   name: 'cpu',
   onNoData: 'wait',
   dryRun: false,
   replicaLabels: [],
+  ...QUERY_ROLE,
   kind: 'measured',
   query: 'x',
   min: null,
@@ -301,9 +311,13 @@ describe('the summary of stable’s history', () => {
 });
 
 describe('metric weights in the evidence score', () => {
-  const withName = (metric: MetricSpec, name: string, dryRun = false): MetricSpec => ({ ...metric, name, dryRun });
+  const withName = (metric: PlannedMetric, name: string, dryRun = false): PlannedMetric => ({
+    ...metric,
+    name,
+    dryRun,
+  });
 
-  test.each<[string, readonly MetricSpec[], Record<string, number>]>([
+  test.each<[string, readonly PlannedMetric[], Record<string, number>]>([
     ['a single error metric gets weight 1', [ERRORS], { errors: 1 }],
     ['a single latency metric gets weight 1', [LATENCY], { latency: 1 }],
     ['errors get two thirds, and latency one third', [ERRORS, LATENCY], { errors: 2 / 3, latency: 1 / 3 }],

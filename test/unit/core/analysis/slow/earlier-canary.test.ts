@@ -7,6 +7,7 @@ import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
 import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';
 import { chooseCaseCount } from '../../../../case-sampling.ts';
+import { PRESET_ERRORS_ROLE } from '../../../../fakes/metric-roles.ts';
 import {
   buildRolloutAtFirstWeight,
   getFirstMetricState,
@@ -108,7 +109,10 @@ const buildRouterSample = (
 const runAllPolls = (release: Release, ...stable: readonly Points[]): Rollout => {
   const timings = { ...buildThreeStepPlan().timings, counterIntervalMs: SCRAPE_MS };
   let rollout = withCurrentStep(
-    buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, signals: SIGNALS }], timings }),
+    buildRolloutAtFirstWeight({
+      metrics: [{ ...COUNTED_ERROR_METRIC, ...PRESET_ERRORS_ROLE, signals: SIGNALS }],
+      timings,
+    }),
     0,
   );
   rollout = { ...rollout, traffic: { ...rollout.traffic, firstTrafficAt: ROLLOUT_START } };
@@ -162,7 +166,10 @@ describe("a router's series after an earlier release", () => {
 
 test("counts stable from 0 if the router restarts its counter after the promotion's weight 0", () => {
   const timings = { ...buildThreeStepPlan().timings, counterIntervalMs: SCRAPE_MS };
-  const started = buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, signals: SIGNALS }], timings });
+  const started = buildRolloutAtFirstWeight({
+    metrics: [{ ...COUNTED_ERROR_METRIC, ...PRESET_ERRORS_ROLE, signals: SIGNALS }],
+    timings,
+  });
   let rollout: Rollout = updateRollout(withCurrentStep(started, 0), { promotion: { committedAt: ROLLOUT_START } });
   const points: Points = [9_000, 9_100, 9_200, 20, 50].map((value, index) => [
     ROLLOUT_START + index * SCRAPE_MS,
@@ -178,7 +185,10 @@ test("counts stable from 0 if the router restarts its counter after the promotio
 
 test('does not take Prometheus replicas that disagree on a small counter for a reset by the router', () => {
   const timings = { ...buildThreeStepPlan().timings, counterIntervalMs: SCRAPE_MS };
-  const started = buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, signals: SIGNALS }], timings });
+  const started = buildRolloutAtFirstWeight({
+    metrics: [{ ...COUNTED_ERROR_METRIC, ...PRESET_ERRORS_ROLE, signals: SIGNALS }],
+    timings,
+  });
   let rollout: Rollout = updateRollout(withCurrentStep(started, 0), { promotion: { committedAt: ROLLOUT_START } });
   const failed: Points = [0, 1, 3, 1, 3, 1, 3, 3].map((value, index) => [ROLLOUT_START + index * SCRAPE_MS, value]);
   const ok: Points = failed.map(([at], index) => [at, 100 * index]);

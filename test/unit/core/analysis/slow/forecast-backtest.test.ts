@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Backtest } from '../../../../../src/base/model/forecast.ts';
-import type { CountedSpec } from '../../../../../src/base/model/metric-spec.ts';
 import type { Calibration } from '../../../../../src/base/model/plan.ts';
+import type { PlannedErrors } from '../../../../../src/base/model/planned-metric.ts';
 import type { BacktestPlan, MetricHistory } from '../../../../../src/core/analysis/forecast/backtest.ts';
 import { runBacktest } from '../../../../../src/core/analysis/forecast/backtest.ts';
 import { calibrateMetric } from '../../../../../src/core/analysis/service/calibration.ts';
@@ -33,7 +33,7 @@ const STEADY_TRAFFIC: StableTrafficOptions = {
 const buildMetricHistory = (
   traffic: StableTrafficOptions,
   calibration: Partial<Calibration> = {},
-  spec: Partial<CountedSpec> = {},
+  spec: Partial<Pick<PlannedErrors, 'name' | 'ceiling' | 'floor' | 'dryRun'>> = {},
 ): MetricHistory => ({
   spec: { ...COUNTED_ERROR_METRIC, ...spec },
   calibration: buildTestCalibration(calibration),

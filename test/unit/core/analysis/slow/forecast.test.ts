@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Forecast, MetricPowerAnalysis } from '../../../../../src/base/model/forecast.ts';
-import type { LatencySpec, MetricSpec } from '../../../../../src/base/model/metric-spec.ts';
 import type { Calibration, Plan } from '../../../../../src/base/model/plan.ts';
+import type { PlannedLatency, PlannedMetric } from '../../../../../src/base/model/planned-metric.ts';
 import type { Sample } from '../../../../../src/base/model/sample.ts';
 import { buildPlanForecast } from '../../../../../src/core/analysis/forecast/forecast.ts';
+import { OWN_HISTOGRAM_ROLE } from '../../../../fakes/metric-roles.ts';
 import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../../rollout/plan.ts';
 import {
   buildTestCalibration,
@@ -15,8 +16,9 @@ import {
   type StableTrafficOptions,
 } from '../../rollout/stable-history.ts';
 
-const LATENCY_METRIC: LatencySpec = {
+const LATENCY_METRIC: PlannedLatency = {
   ...COUNTED_ERROR_METRIC,
+  ...OWN_HISTOGRAM_ROLE,
   kind: 'latency',
   name: 'slow',
   histogram: 'h',
@@ -34,7 +36,7 @@ const STEADY_TRAFFIC: StableTrafficOptions = {
 };
 
 const buildCalibratedPlan = (
-  metrics: readonly MetricSpec[],
+  metrics: readonly PlannedMetric[],
   changes: Partial<Plan> = {},
   calibration: Partial<Calibration> = {},
 ): Plan =>

@@ -1,14 +1,17 @@
 // These tests use fixed seeds of test/bench/analysis/app/sticky.ts, the benchmark that measures the rates.
+
 import { describe, expect, test } from 'vitest';
-import type { CountedSpec } from '../../../../../src/base/model/metric-spec.ts';
+import type { PlannedErrors } from '../../../../../src/base/model/planned-metric.ts';
 import { calibrateMetric } from '../../../../../src/core/analysis/service/calibration.ts';
 import { getScenario } from '../../../../acceptance/harness/realistic-scenarios.ts';
 import { runAnalysedRelease } from '../../../../bench/analysis/app/release.ts';
+import { OWN_COUNTER_ROLE } from '../../../../fakes/metric-roles.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../../../sandbox/app/incidents.ts';
 import { type Scenario, STATUS_HANGS } from '../../../../sandbox/app/scenario.ts';
 import { generateCounterHistory } from '../../rollout/generated-history.ts';
 
-const ERRORS: CountedSpec = {
+const ERRORS: PlannedErrors = {
+  ...OWN_COUNTER_ROLE,
   ...{ kind: 'counted', name: 'errors', requests: 'a', failures: 'b', onNoData: 'wait', dryRun: false },
   ...{ replicaLabels: [], ceiling: null, floor: null, slo: null },
 };

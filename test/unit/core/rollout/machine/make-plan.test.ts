@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_WEIGHTS } from '../../../../../src/base/model/default-weights.ts';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
+import type { PlannedMetric } from '../../../../../src/base/model/planned-metric.ts';
 import type { Spec } from '../../../../../src/base/model/spec.ts';
 import {
   buildRolloutPlan,
@@ -49,7 +50,7 @@ const buildPlanInputs = (change: Partial<PlanInputs> = {}): PlanInputs => {
 const buildPlanOrThrow = (spec: Spec, inputs: PlanInputs): Plan => {
   const result = buildRolloutPlan(spec, {
     ...inputs,
-    metrics: spec.metrics.filter((metric) => metric.kind !== 'preset'),
+    metrics: spec.metrics as readonly PlannedMetric[],
   });
   if (!result.ok) throw new Error(result.problem.message);
   return result.value.plan;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { MetricState } from '../../../../../src/base/model/metric.ts';
-import type { MeasuredSpec } from '../../../../../src/base/model/metric-spec.ts';
+import type { PlannedQuery } from '../../../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Series } from '../../../../../src/base/model/sample.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
@@ -18,19 +18,19 @@ import {
 } from '../metric-polls.ts';
 import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../plan.ts';
 
-const INSTANT_METRIC: MeasuredSpec = { ...P99_THRESHOLD_METRIC, query: 'max(queue_length{pod=~"{{pods}}"})' };
-const WINDOW_METRIC: MeasuredSpec = {
+const INSTANT_METRIC: PlannedQuery = { ...P99_THRESHOLD_METRIC, query: 'max(queue_length{pod=~"{{pods}}"})' };
+const WINDOW_METRIC: PlannedQuery = {
   ...P99_THRESHOLD_METRIC,
   query: 'sum(rate(slow_total{pod=~"{{pods}}"}[{{window}}]))',
 };
-const FIXED_RANGE_METRIC: MeasuredSpec = {
+const FIXED_RANGE_METRIC: PlannedQuery = {
   ...P99_THRESHOLD_METRIC,
   query: 'sum(rate(slow_total{pod=~"{{pods}}"}[5m]))',
 };
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** Builds a rollout that has held its first weight since the start. The metrics provider scrapes every 15s. */
-const buildRolloutWithMetric = (spec: MeasuredSpec, intervalMs = 10_000): Rollout => {
+const buildRolloutWithMetric = (spec: PlannedQuery, intervalMs = 10_000): Rollout => {
   const plan = buildThreeStepPlan({ metrics: [spec] });
   const steps = plan.steps.map((step) => ({ ...step, intervalMs, canaryReplicas: 1 }));
   const timings = { ...plan.timings, minWindowMs: 60_000, counterIntervalMs: 15_000 };
@@ -68,7 +68,7 @@ const recordScrapes = (
 const toSecondsSinceStart = (at: number): number => (at - ROLLOUT_START) / 1_000;
 const getQueryDueSeconds = (
   rollout: Rollout,
-  spec: MeasuredSpec,
+  spec: PlannedQuery,
   metric: MetricState,
 ): readonly [value: number, points: number] => [
   toSecondsSinceStart(getMeasurementDueTime(rollout, spec, metric, ROLLOUT_START)),

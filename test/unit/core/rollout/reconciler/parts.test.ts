@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { readObjects } from '../../../../../src/base/calls/read-objects.ts';
 import { hasErrors } from '../../../../../src/base/findings/finding.ts';
 import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
-import type { LatencySpec } from '../../../../../src/base/model/metric-spec.ts';
+import type { PlannedLatency } from '../../../../../src/base/model/planned-metric.ts';
 import { createMailbox } from '../../../../../src/base/util/mailbox.ts';
 import {
   buildFallbackSelectorPatch,
@@ -242,7 +242,7 @@ describe('bindMetricQueries', () => {
     const canarySelectors = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
     const counted = { ...COUNTED_ERROR_METRIC, requests: 'r{service="{{service}}"}', failures: 'f', canarySelectors };
     const histograms = { histogram: 'h', canaryHistogram: 'h{canary="{{service}}"}' };
-    const latency: LatencySpec = { ...COUNTED_ERROR_METRIC, ...histograms, kind: 'latency', bound: null, unit: 's' };
+    const latency: PlannedLatency = { ...COUNTED_ERROR_METRIC, ...histograms, kind: 'latency', bound: null, unit: 's' };
 
     expect(
       bindMetricQueries([counted, latency], mockWorkload, cache, buildSplitRoutePlan().target, { windowMs: 0 }),

@@ -1,0 +1,74 @@
+// Decides the quality of a source's counts, once, as its samples enter.
+
+import type { CountQuality } from '../../../base/model/count-quality.ts';
+import { pickLowestQuality } from '../../../base/model/count-quality.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Sample, Series } from '../../../base/model/sample.ts';
+import { maxBy } from '../../../base/util/sums.ts';
+import { groupByPod } from '../service/history.ts';
+import { listRequestSeries } from './new-series.ts';
+
+/** Counters count as shared after this many leaps. Fewer could be a process that restarted soon after its start. */
+const MIN_LEAPS = 3;
+/** The points that are kept for each pod. A worker that seldom answers a scrape still leaps often enough in these. */
+const MAX_POINTS = 40;
+
+const findHighestValue = (points: Series['points']): number => maxBy(points, ([, value]) => value);
+
+export const findBusiestPoints = (series: readonly Series[]): Series['points'] =>
+  series.toSorted((a, b) => findHighestValue(b.points) - findHighestValue(a.points))[0]?.points ?? [];
+
+/**
+ * True if a series shows the counters of several worker processes in turn, as when they share one metrics port.
+ *
+ * After a restart, a counter begins near 0 and climbs by one scrape's requests. Shared counters leap instead. They fall
+ * to a value that no new process could have, or rise as far in one scrape. Two Prometheus replicas that answer in turn
+ * are ruled out, because with them every second point still rises.
+ */
+const isSharedByWorkers = (points: Series['points']): boolean => {
+  const values = points.map(([, value]) => value);
+  let [leaps, fallsOverTwoScrapes, highest] = [0, 0, 0];
+  for (const [index, value] of values.entries()) {
+    const previous = values[index - 1] ?? value;
+    const hasFallen = Math.min(value, previous) < highest;
+    highest = Math.max(highest, value);
+    const increase = value < previous ? value : value - previous;
+    if (hasFallen && 2 * increase > highest) leaps += 1;
+    if (value < (values[index - 2] ?? 0)) fallsOverTwoScrapes += 1;
+  }
+  return leaps >= MIN_LEAPS && fallsOverTwoScrapes >= 2;
+};
+
+/** All pods of a version run as many workers. A single pod among many has another problem. */
+const MIN_SHARE_OF_PODS = 1 / 3;
+
+const areManyShared = (pods: readonly Series['points'][]): boolean => {
+  const sharedCount = pods.filter(isSharedByWorkers).length;
+  return sharedCount > 0 && sharedCount >= MIN_SHARE_OF_PODS * pods.length;
+};
+
+/** True if worker processes share the counters in this history. Each pod is judged by its busiest series. */
+export const areCountersShared = (history: Sample | null): boolean =>
+  areManyShared(groupByPod(listRequestSeries(history)).map(findBusiestPoints));
+
+/** Lowers the quality of a version's counts if this poll shows a reason. `hasDrop` is a fall that no restart explains. */
+export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: boolean): MetricState => {
+  const { version } = sample;
+  const lowerTo = (quality: CountQuality): MetricState['quality'] => ({
+    ...metric.quality,
+    [version]: pickLowestQuality(metric.quality[version], quality),
+  });
+  if (sample.isPartial) return { ...metric, quality: lowerTo('sample') };
+  if (!hasDrop && metric.busiestPoints === undefined) return metric;
+
+  const busiestPoints = { ...metric.busiestPoints };
+  const pods = groupByPod(listRequestSeries(sample)).map((series) => {
+    const key = `${version}|${series[0]?.pod ?? ''}`;
+    const points = findBusiestPoints(series);
+    const earlierPoints = (busiestPoints[key] ?? []).filter(([at]) => at < (points[0]?.[0] ?? 0));
+    busiestPoints[key] = [...earlierPoints, ...points].slice(-MAX_POINTS);
+    return busiestPoints[key];
+  });
+  if (areManyShared(pods)) return { ...metric, busiestPoints, quality: lowerTo('unusable') };
+  return { ...metric, busiestPoints, quality: lowerTo(hasDrop ? 'sample' : 'complete') };
+};
