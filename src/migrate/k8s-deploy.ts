@@ -79,10 +79,13 @@ const readMultilineStepInput = (deployStep: DeployStep, name: string): readonly 
 const getDeployStepAction = (deployStep: DeployStep): string =>
   /^(?:promote|reject)$/.exec(readDeployStepInput(deployStep, 'action').toLowerCase())?.[0] ?? 'deploy';
 
-const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: MigrationContext): readonly SourceObject[] => {
-  const paths = readMultilineStepInput(deployStep, 'manifests')
+const listManifestPaths = (deployStep: DeployStep): readonly string[] =>
+  readMultilineStepInput(deployStep, 'manifests')
     .flatMap((line) => line.split(/[,;]/))
     .map((path) => path.trim().replace(/^(?:\.|\$\{\{\s*github\.workspace\s*\}\})\/|\/$/g, ''));
+
+const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: MigrationContext): readonly SourceObject[] => {
+  const paths = listManifestPaths(deployStep);
   return sources.filter(
     (source) =>
       isSourceOfKind(source, DEPLOYMENT) &&
@@ -233,7 +236,23 @@ const convertTimeoutInput = (timeout: SourceField): readonly Row[] => {
   return [Row.config(timeout, { 'ready-timeout': `${text}m` })];
 };
 
-const convertDeployStep = (deployStep: DeployStep, deployment: SourceObject | null): readonly Row[] => {
+/** A `promote` step deploys its own manifests, which need not be the canary's. */
+const promotesOtherFiles = (deployStep: DeployStep, first: DeployStep): boolean =>
+  getDeployStepAction(deployStep) === 'promote' &&
+  listManifestPaths(deployStep).some((path) => !listManifestPaths(first).includes(path));
+
+const convertDeployStep = (
+  deployStep: DeployStep,
+  first: DeployStep,
+  deployment: SourceObject | null,
+): readonly Row[] => {
+  if (promotesOtherFiles(deployStep, first))
+    return [
+      Row.manual(
+        deployStep.step,
+        "This step deploys other files than the canary step. The new step releases this step's Deployment if it is in the sources, and makes the canary from it. Check `deployment`, `manifest` and `image`, and then remove this step.",
+      ),
+    ];
   if (getDeployStepAction(deployStep) !== 'deploy')
     return [
       Row.changed(
@@ -262,7 +281,7 @@ const convertDeployStepsOfRelease = (
   const workflowNote =
     "This workflow's triggers, environment, build and login steps are not copied. Consider replacing this step in place with the new one. After a login step, it does not need `kubeconfig`.";
   const rows = [
-    ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, deployment)),
+    ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, first, deployment)),
     ...convertStrategyToSteps(first, deploySteps),
     Row.remark(Row.manual(first.step, workflowNote)),
   ];
@@ -301,7 +320,9 @@ export const convertK8sDeployWorkflow = (source: SourceObject, context: Migratio
   }
   return groups.flatMap((group) => {
     const [first] = group;
-    const deployments = findDeploymentsInManifests(first, context);
+    const promotion = group.findLast((deployStep) => promotesOtherFiles(deployStep, first)) ?? first;
+    const promoted = findDeploymentsInManifests(promotion, context);
+    const deployments = promoted.length > 0 ? promoted : findDeploymentsInManifests(first, context);
     return (deployments.length === 0 ? [null] : deployments).map((deployment) => ({
       tool: 'k8s-deploy' as const,
       field: first.step,

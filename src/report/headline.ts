@@ -6,7 +6,7 @@ import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcom
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
-import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
+import { isSplitByRouter, isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
 import { getReachedStepWeight } from '../base/model/trickle.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
@@ -262,7 +262,9 @@ const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string)
   const step = getLatestStepRecord(rollout);
   const weight = hadAllTraffic ? ALL_TRAFFIC : step && getReachedStepWeight(step);
   if (rollout.traffic.firstTrafficAt === null) return inlineText`after ${durationText}, before it had traffic`;
-  if (weight === null) return inlineText`after ${durationText}, before its first step`;
+  // With `route: replicas`, the first weight is only reached when its pods are ready.
+  const isStarting = !isSplitByRouter(rollout) && rollout.step === 0 && step?.verifiedAt === null;
+  if (weight === null || isStarting) return inlineText`after ${durationText}, before its first step`;
   const share = isCountingMatchStep(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
   return inlineText`${share} after ${durationText}`;
 };

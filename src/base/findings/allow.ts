@@ -71,6 +71,8 @@ export const checkUnusedAllowEntries = (findings: readonly Finding[], allow: rea
   const knownNames = [
     ...Object.keys(RULE_CATALOG),
     ...RETIRED_RULES,
+    // `migrate` writes this entry, and the number of replicas decides whether a run needs it.
+    'rounding',
     ...Object.values(METRIC_ALLOWANCES),
     ...findings.flatMap((candidate) => candidate.allow ?? []),
   ];

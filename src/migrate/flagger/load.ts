@@ -66,7 +66,11 @@ const targetsServiceDirectly = ({ url }: HeyCommand, spec: SourceField): boolean
  * never quotes URL parameters, bodies or headers, which can hold secrets.
  */
 const readConvertibleHeyCommand = (hook: SourceField): Result<HeyCommand, string> => {
-  const hey = parseHeyCommand(getWebhookCommand(hook));
+  // `load` runs until the last step, so the duration and the number of requests may be anything.
+  const command = getWebhookCommand(hook).replace(/(\s--?[zn][\s=]+["']?)\{\{[^{}]*\}\}/g, '$1X');
+  if (command.includes('{{'))
+    return problem('It has a template variable. Render it first, or list its requests in `load`');
+  const hey = parseHeyCommand(command);
   const spec = getSpecField(hook.source);
   if (hey === null)
     return problem(

@@ -113,7 +113,7 @@ const convertRequestDurationMetric = (
     return convertCommonMetricFields(metric, (field) =>
       Row.unsupported(
         field,
-        'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.',
+        `The preset compares latency with stable instead of a fixed threshold. To count slower requests as failures in that comparison, set \`bound\` on the preset to a bucket boundary, such as \`500ms\`.${preset === 'nginx' ? '' : ' To keep the threshold, add a `query` with `max`.'}`,
       ),
     );
   const query = `histogram_quantile(0.99, sum by (le) (rate(${histogram}[{{window}}])))${histogram.includes('_seconds') ? ' * 1000' : ''}`;

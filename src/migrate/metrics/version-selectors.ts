@@ -253,7 +253,7 @@ export const rewriteQueryWithVersionPlaceholders = (
     return ok({ query, replacedLabels: [...replacedLabels], includedStable, isShared });
   if (query.includes('nginx_ingress'))
     return problem(
-      'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`, with `ceiling` for an error rate, or `bound` and `ceiling` for a latency limit',
+      'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`, with `ceiling` for an error rate, or `bound` for latency',
     );
   return problem(
     `${UNKNOWN_CANARY_LABEL_REASON}. If the app exports these series, select by \`pod=~"{{pods}}"\` instead`,

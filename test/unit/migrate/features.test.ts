@@ -37,6 +37,8 @@ describe("Flagger's load tester", () => {
       `hey -q=1 -c=3 -t 2 -m head -disable-keepalive '${CANARY_URL}'`,
       { path: '/', method: 'HEAD', rate: 3, within: '2s' },
     ],
+    [`hey -z {{ interval }} -q 10 -c 2 ${CANARY_URL}/`, { path: '/', rate: 20, within: '20s' }],
+    [`hey -n='{{ count }}' -q 1 -c 2 ${CANARY_URL}/`, { path: '/', rate: 2, within: '20s' }],
     [`hey -z 1m -q 10 ${CANARY_URL}/`, { path: '/', rate: 25, within: '20s' }],
     [`hey -z 1m -t 0 -host web.example \\\n  ${CANARY_URL}/`, { path: '/', rate: 5, within: '30s' }],
   ])('converts the load test %j to `load`', (command, request) => {
@@ -77,6 +79,7 @@ describe("Flagger's load tester", () => {
     `hey '${CANARY_URL}/?key=hunter2'`,
     `hey ${CANARY_URL}/a && hey ${CANARY_URL}/b`,
     `hey -H "X-Key: $KEY" ${CANARY_URL}/`,
+    `hey -q {{rate}} ${CANARY_URL}/`,
     `hey -h2 ${CANARY_URL}/`,
     'hey http://web-canary:9999/',
     'ghz -z 1m --insecure web-canary:8080',

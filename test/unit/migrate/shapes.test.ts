@@ -4,7 +4,15 @@ import { isMap, parseAllDocuments, visit } from 'yaml';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { ADAPTER_CATALOG } from '../../../src/front-ends/bootstrap/configure.ts';
 import { renderMigrationSummary } from '../../../src/migrate/print/report.ts';
-import { formatMigrationRows, getMigratedConfig, getMigratedInputs, migrateFromYaml } from './fixtures.ts';
+import { readSourcesFromFile } from '../../../src/migrate/read/sources.ts';
+import { convertAllReleases } from '../../../src/migrate/translate.ts';
+import {
+  formatMigrationRows,
+  getMigratedConfig,
+  getMigratedInputs,
+  migrateFromYaml,
+  TEST_MIGRATION_REQUEST,
+} from './fixtures.ts';
 
 const SHAPES_FOLDER = `${import.meta.dirname}/shapes`;
 const readShapeFile = (name: string): string => readFileSync(`${SHAPES_FOLDER}/${name}.yaml`, 'utf8');
@@ -112,6 +120,20 @@ describe('migrating manifests modelled on public ones', () => {
       prometheus: 'service://monitoring/metrics:80',
     });
     expect(formatMigrationRows(result, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*\{\{pods\}\}/);
+  });
+
+  test("releases the Deployment that k8s-deploy promotes, if that is not the canary step's", () => {
+    const text = readShapeFile('three-jobs').replaceAll('{ manifests: ./k8s/,', '{ manifests: live.yaml,');
+    const live = text.split('---')[1]?.replace('name: till', 'name: live') ?? '';
+    const files = [
+      { path: 'k8s/app.yaml', text },
+      { path: 'live.yaml', text: live },
+    ];
+    const sources = files.flatMap((file) => readSourcesFromFile(file).sources);
+    const result = convertAllReleases({ sources, skipped: [] }, TEST_MIGRATION_REQUEST);
+
+    expect([getMigratedConfig(result).deployment, getMigratedInputs(result).manifest]).toEqual(['live', 'live.yaml']);
+    expect(formatMigrationRows(result, 'by-hand')).toContain('jobs.end.steps[0]');
   });
 
   test("converts an OpenKruise Rollout, not mistaking it for Argo's, with one header and one router", () => {
