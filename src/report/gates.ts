@@ -8,6 +8,7 @@ import { findQueryGate, isComparedWithStable } from '../base/model/planned-metri
 import { computeQueryValue, formatQueryValue, getQueryScope } from '../base/model/query-value.ts';
 import { getReportedRouteCounts } from '../base/model/reported-counts.ts';
 import type { Rollout } from '../base/model/rollout.ts';
+import { isTotalInDoubt } from '../core/rollout/status.ts';
 import { type InlineText, inlineCode, inlineText, joinInline } from './inline.ts';
 import { findMetric, findStepMetric, getLatestStepRecord } from './subject.ts';
 
@@ -48,6 +49,10 @@ export const describeWeakGates = (
   for (const spec of metrics.filter(({ dryRun }) => !dryRun)) {
     const breach = rollout && describeToleratedBreach(rollout, spec.name);
     if (breach) clauses.push(breach);
+    if (rollout && isPromotedOrPassed(rollout.phase) && spec.kind === 'measured' && isTotalInDoubt(rollout, spec))
+      clauses.push(
+        inlineText`${inlineCode(spec.name)} may exceed its limit, which a total cannot show at these weights`,
+      );
     const isMeasured = rollout?.record.steps.some((step) => findStepMetric(step, spec.name)?.stable != null);
     const weakness = findGateWeakness(spec, rollout && isMeasured ? findMetric(rollout, spec.name).state : undefined);
     if (weakness !== null)

@@ -30,7 +30,9 @@ export { sumCounterIncreases } from './service/stable-failures.ts';
 export { recordQueryMeasurement } from './thresholds/measurement.ts';
 export {
   isRelativeTotal,
+  isScaledByPods,
   meetsProratedMinimum,
   preferShortenedRangeSample,
   shortenQueryRanges,
 } from './thresholds/query-range.ts';
+export { isTotalInDoubt } from './thresholds/totals.ts';

@@ -1,5 +1,6 @@
 // Answers questions about a rollout for reports and commands, without any I/O.
 
+export { isTotalInDoubt } from '../analysis/samples.ts';
 export { findWhyNotAnalysed, findWhyPlanCannotAnalyse } from './machine/analysed.ts';
 export { formatAllTrafficPhrase, formatPlanAllTrafficPhrase } from './machine/bypass-traffic.ts';
 export {

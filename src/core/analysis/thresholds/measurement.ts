@@ -78,7 +78,7 @@ export const recordQueryMeasurement = (
   const isRangeShortened = sample !== getSample(subject);
   const limits = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now) ? { ...spec, min: null } : spec;
   const compared = hasRelativeThreshold(spec) && !spec.isSameForBothVersions ? parseMetricPromql(spec) : null;
-  const scale = computeReferenceScale(rollout, spec.name, compared, referenceValue ?? 0);
+  const scale = computeReferenceScale(rollout, spec.name, compared, value, referenceValue ?? 0);
   const result = checkThresholds(limits, value, referenceValue, subject, scale);
   const scope = getQueryScope(spec, metric);
   let lastValues = { ...metric.lastValues, [subject]: value, [other]: referenceValue };

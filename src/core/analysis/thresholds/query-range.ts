@@ -1,7 +1,12 @@
 // Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary, a
 // control, stable before its update, or an incident from before the canary existed.
 
-import { hasRelativeThreshold, isPromqlMetric, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import {
+  hasRelativeThreshold,
+  isPromqlMetric,
+  type MeasuredSpec,
+  type MetricSpec,
+} from '../../../base/model/metric-spec.ts';
 import { findLastControlEnd } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, ShortenedQuery } from '../../../base/model/sample.ts';
@@ -24,6 +29,10 @@ export const parseMetricPromql = (spec: MeasuredSpec): Expression | null =>
 /** True for a total that is only compared with stable's. It is scaled to the weight, so it must cover no other weight. */
 export const isRelativeTotal = (spec: MeasuredSpec): boolean =>
   spec.min === null && spec.max === null && classifyTotal(parseMetricPromql(spec)) !== null;
+
+/** True if a metric's limit depends on the number of the canary's pods, which must then stay the same during a step. */
+export const isScaledByPods = (spec: MetricSpec): boolean =>
+  spec.kind === 'measured' && hasRelativeThreshold(spec) && classifyTotal(parseMetricPromql(spec)) !== null;
 
 const listFixedRanges = (spec: MeasuredSpec): readonly RangeSelector[] =>
   listCanaryOrStableRangeSelectors(parseMetricPromql(spec)).filter(({ durationMs }) => durationMs > 0);

@@ -1,45 +1,131 @@
 // A total such as `sum(rate(cpu[1m]))` follows a version's share of the traffic or of the pods, so two equal versions
 // have different values. A relative threshold must allow for that.
 
+import { isPromqlMetric, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import { findPlaceholders } from '../../../base/model/placeholders.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { toLinearForm, toUnguardedLinearForm } from '../../../base/promql/arithmetic.ts';
-import { type Expression, isFunctionCall, listSubexpressions } from '../../../base/promql/expression.ts';
+import {
+  type Expression,
+  isBinaryOperation,
+  isFunctionCall,
+  keepsLabel,
+  listExpressionSelectors,
+  listSubexpressions,
+  parsePromql,
+} from '../../../base/promql/expression.ts';
 import { COUNTER_FUNCTIONS } from '../../../base/promql/ranges.ts';
-import { ALL_TRAFFIC, type BasisPoints } from '../../../base/util/units.ts';
+import { ALL_TRAFFIC } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
 
 /** The least and the most that an equal version's value may be, as a multiple of the other version's. */
 export type ReferenceScale = readonly [lowest: number, highest: number];
 
+type TotalKind = 'total' | 'rate-per-pod';
+
 const isPlainSeries = (part: Expression): boolean =>
   part.kind === 'selector' || part.kind === 'range' || isFunctionCall(part, 'sum', ...COUNTER_FUNCTIONS);
 
+/** True for an operation that leaves each pod its own series, such as a join with a metric of labels. */
+const keepsPodsApart = (part: Expression): boolean => {
+  if (part.kind !== 'call') return !isBinaryOperation(part, '/', '-');
+  return part.grouping === null ? part.name.endsWith('_over_time') : keepsLabel(part.grouping, 'pod');
+};
+
+const selectsPods = (expression: Expression): boolean =>
+  listExpressionSelectors(expression).some(({ text }) => findPlaceholders(text).some(({ name }) => name === 'pods'));
+
 /** Says whether a query's value is the total of a version's pods, or a rate of one pod. Returns null for any other. */
-export const classifyTotal = (expression: Expression | null): 'total' | 'rate-per-pod' | null => {
+export const classifyTotal = (expression: Expression | null): TotalKind | null => {
   if (expression === null) return null;
   const { offset, operand } = toUnguardedLinearForm(expression);
+  if (offset !== 0) return null;
+  if (isBinaryOperation(operand, '+'))
+    return operand.args.every((term) => classifyTotal(term) === 'total') ? 'total' : null;
   const parts = operand.args.flatMap((argument) => listSubexpressions(toLinearForm(argument).operand));
-  if (offset !== 0 || !parts.every(isPlainSeries)) return null;
-  if (isFunctionCall(operand, 'sum')) return 'total';
-  return isFunctionCall(operand, 'avg', 'max', 'min') && parts.some(({ kind }) => kind === 'range')
-    ? 'rate-per-pod'
-    : null;
+  if (isFunctionCall(operand, 'sum'))
+    return parts.every((part) => isPlainSeries(part) || (selectsPods(operand) && keepsPodsApart(part)))
+      ? 'total'
+      : null;
+  const isRate = parts.every(isPlainSeries) && parts.some(({ kind }) => kind === 'range');
+  return isRate && isFunctionCall(operand, 'avg', 'max', 'min') ? 'rate-per-pod' : null;
+};
+
+/** Both versions' totals at one weight. `share` is the canary's share of the traffic, from 0 to 1. */
+interface Totals {
+  readonly share: number;
+  readonly canary: number;
+  readonly stable: number;
+  readonly canaryPods: number;
+  readonly stablePods: number;
+}
+
+const toTotals = (kind: TotalKind, values: Totals): Totals =>
+  kind === 'total'
+    ? values
+    : { ...values, canary: values.canary * values.canaryPods, stable: values.stable * values.stablePods };
+
+/** Lists a metric's totals in each step in which both versions had traffic. */
+const listStepTotals = ({ record, plan }: Rollout, name: string, kind: TotalKind): readonly Totals[] =>
+  record.steps.flatMap(({ weight, metrics }) => {
+    const { canary = null, stable = null } = metrics.find((metric) => metric.name === name) ?? {};
+    if (canary === null || stable === null || stable <= 0 || weight === 0 || weight === ALL_TRAFFIC) return [];
+    const canaryPods = plan.steps.find((step) => step.weight === weight)?.canaryReplicas || 1;
+    return toTotals(kind, {
+      share: weight / ALL_TRAFFIC,
+      canary,
+      stable,
+      canaryPods,
+      stablePods: plan.stableReplicas || 1,
+    });
+  });
+
+/** A canary pod's share of the traffic must change by this factor to show what its requests cost. */
+const MIN_LOAD_FACTOR = 1.2;
+
+const clampToShare = (value: number): number => Math.max(0, Math.min(1, value));
+
+/** Estimates which share of stable's value comes from its requests, by how far it has fallen since the first step. */
+const estimateFromStable = (first: Totals, last: Totals): number =>
+  clampToShare(((first.stable - last.stable) * (1 - last.share)) / (last.share - first.share) / last.stable);
+
+/**
+ * Estimates the same share by how far the value of a canary pod has risen with its load. Returns null if that load has
+ * changed too little.
+ */
+const estimateFromCanary = (first: Totals, last: Totals): number | null => {
+  const [firstLoad, lastLoad] = [first.share / first.canaryPods, last.share / last.canaryPods];
+  if (Math.max(firstLoad / lastLoad, lastLoad / firstLoad) < MIN_LOAD_FACTOR) return null;
+  const firstValue = first.canary / first.canaryPods;
+  const slope = (last.canary / last.canaryPods - firstValue) / (lastLoad - firstLoad);
+  if (slope <= 0) return 0;
+  const fromRequests = (slope * (1 - last.share)) / last.stablePods;
+  return fromRequests / (fromRequests + Math.max(0, firstValue - slope * firstLoad));
 };
 
 /** Between closer weights, a drift of the traffic would change stable's value as much as the weight does. */
-const MIN_WEIGHT_DIFFERENCE: BasisPoints = 3_000;
+const MIN_SHARE_DIFFERENCE = 0.3;
 
-/**
- * Estimates which share of stable's value comes from its requests, by how far it has fallen since the first step.
- * Returns null if that is not known yet.
- */
-const estimateShareFromRequests = ({ record, traffic }: Rollout, name: string, stableValue: number): number | null => {
-  const first = record.steps.find(({ weight }) => weight > 0);
-  const firstValue = first?.metrics.find((metric) => metric.name === name)?.stable ?? null;
-  const difference = traffic.desired.canary - (first?.weight ?? 0);
-  if (firstValue === null || stableValue <= 0 || difference < MIN_WEIGHT_DIFFERENCE) return null;
-  const fromRequests = ((firstValue - stableValue) * (ALL_TRAFFIC - traffic.desired.canary)) / difference;
-  return Math.max(0, Math.min(1, fromRequests / stableValue));
+/** A scale that is estimated at low weights rests on few requests, so an equal canary may exceed it by this factor. */
+const ESTIMATE_MARGIN = 1.5;
+
+/** Returns an equal canary's total as a multiple of stable's, if this share of stable's comes from requests. */
+const computeEqualScale = ({ share, canaryPods, stablePods }: Totals, fromRequests: number): number =>
+  (fromRequests * share) / (1 - share) + ((1 - fromRequests) * canaryPods) / stablePods;
+
+const hasCounterRate = (expression: Expression | null): boolean =>
+  listSubexpressions(expression).some((part) => isFunctionCall(part, ...COUNTER_FUNCTIONS));
+
+const computeHighestScale = (first: Totals | undefined, last: Totals, isRate: boolean): number => {
+  const [byPods, byTraffic] = [computeEqualScale(last, 0), computeEqualScale(last, 1)];
+  if (first === undefined || last.share <= first.share || last.stable <= 0) return Math.max(byPods, byTraffic);
+  const fromStable = estimateFromStable(first, last);
+  // At a high weight, scaling all of stable's value by the traffic would multiply its idle cost too.
+  if (byTraffic > byPods)
+    return last.share - first.share < MIN_SHARE_DIFFERENCE ? byTraffic : computeEqualScale(last, fromStable);
+  // A drift of the traffic raises one estimate and lowers the other. A gauge such as memory also grows with a pod's age.
+  const fromRequests = isRate ? Math.min(fromStable, estimateFromCanary(first, last) ?? 0) : 0;
+  return Math.min(byPods, ESTIMATE_MARGIN * computeEqualScale(last, fromRequests));
 };
 
 /** Returns how an equal version's value relates to the other version's at the current weight. */
@@ -47,18 +133,40 @@ export const computeReferenceScale = (
   rollout: Rollout,
   name: string,
   expression: Expression | null,
+  value: number,
   referenceValue: number,
 ): ReferenceScale => {
   const { traffic, observation } = rollout;
-  const { canary: weight } = traffic.desired;
+  const share = traffic.desired.canary / ALL_TRAFFIC;
   const kind = classifyTotal(expression);
-  if (kind === null || weight === 0 || weight === ALL_TRAFFIC) return [1, 1];
-  const podRatio = (observation?.canary?.ready || 1) / (observation?.stable?.ready || 1);
-  const byPods = kind === 'total' ? podRatio : 1;
-  const byTraffic = (byPods / podRatio) * (weight / (ALL_TRAFFIC - weight));
-  const [lowest, highest] = [Math.min(byPods, byTraffic), Math.max(byPods, byTraffic)];
-  if (getVersionUnderTest(rollout) === 'stable') return [1 / highest, 1 / lowest];
-  // At a high weight, scaling all of stable's value by the traffic would multiply its idle cost too.
-  const share = byTraffic > byPods ? estimateShareFromRequests(rollout, name, referenceValue) : null;
-  return [lowest, share === null ? highest : share * byTraffic + (1 - share) * byPods];
+  if (kind === null || share === 0 || share === 1) return [1, 1];
+  const [canaryPods, stablePods] = [observation?.canary?.ready || 1, observation?.stable?.ready || 1];
+  const totals = toTotals(kind, { share, canary: value, stable: referenceValue, canaryPods, stablePods });
+  const perPod = kind === 'total' ? 1 : stablePods / canaryPods;
+  const scales = [0, 1].map((fromRequests) => perPod * computeEqualScale(totals, fromRequests));
+  if (getVersionUnderTest(rollout) === 'stable') return [1 / Math.max(...scales), 1 / Math.min(...scales)];
+  const [first] = listStepTotals(rollout, name, kind);
+  return [Math.min(...scales), perPod * computeHighestScale(first, totals, hasCounterRate(expression))];
+};
+
+/**
+ * True if a total passed `max-increase` at the last weight only because its scale is not known. A vendor's query is
+ * not scaled at all.
+ */
+export const isTotalInDoubt = (rollout: Rollout, spec: MeasuredSpec): boolean => {
+  const expression = isPromqlMetric(spec) ? parsePromql(spec.query) : null;
+  const isUnparsedSum = expression === null && /\bsum/i.test(spec.query) && !/\/\s*\(*\s*sum/i.test(spec.query);
+  const kind = isUnparsedSum ? 'total' : classifyTotal(expression);
+  if (kind === null || spec.maxIncrease === null || spec.isSameForBothVersions) return false;
+  const steps = listStepTotals(rollout, spec.name, kind);
+  const [first, last] = [steps[0], steps.at(-1)];
+  if (first === undefined || last === undefined) return false;
+  const isGauge = expression !== null && !hasCounterRate(expression);
+  let estimates = isGauge ? [0] : [0, 1];
+  if (last.share > first.share) {
+    const fromStable = estimateFromStable(first, last);
+    estimates = [fromStable, (isGauge ? null : estimateFromCanary(first, last)) ?? fromStable];
+  }
+  const scale = Math.min(...estimates.map((fromRequests) => computeEqualScale(last, fromRequests)));
+  return last.canary > last.stable * scale * (1 + spec.maxIncrease);
 };

@@ -67,5 +67,5 @@ test.each([
   const first = buildStepRecord(500, '10:02:10', { metrics: [buildLatencyStepMetric(5, 95)] });
   const rollout = buildTestRollout({ record: { steps: [first, buildStepRecord(8_000, '10:03:12')] } });
 
-  expect(computeReferenceScale(rollout, 'p99', parsePromql(query), stable)).toEqual([1, scale]);
+  expect(computeReferenceScale(rollout, 'p99', parsePromql(query), stable, stable)).toEqual([1, expect.closeTo(scale)]);
 });

@@ -3,6 +3,7 @@ import { getNewVersionReplicas, type PlannedStep } from '../../../../base/model/
 import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
 import { doesCanaryGetAllTraffic, isSplitByRouter } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
+import { isScaledByPods } from '../../../analysis/samples.ts';
 import { describeWaitForProblemToReturn } from '../first-scrape.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
@@ -80,6 +81,7 @@ const buildScaleUpForNextWeightIntent = (rollout: Rollout): WriteIntent | null =
   const { plan, step, observation } = rollout;
   if (!isSplitByRouter(rollout) || !needsMorePodsThanPreviousStep(rollout, step + 1) || !isWeightAboutToRise(rollout))
     return null;
+  if (plan.metrics.some(isScaledByPods)) return null;
   const nextStep = plan.steps[step + 1];
   if (nextStep === undefined && !doesCanaryGetAllTraffic(plan)) return null;
   const replicas = nextStep === undefined ? getFullCanarySize(rollout) : computeStepReplicas(rollout, nextStep);
