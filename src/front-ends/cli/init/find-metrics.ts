@@ -23,41 +23,79 @@ import { hasGrpcServerMetric } from '../../../preflight/rules/routes/long-lived-
 import { buildWorkloadRequest } from '../../../preflight/target/workload-request.ts';
 
 /** These namespaces are searched for Prometheus if Services cannot be listed cluster-wide. */
-const COMMON_PROMETHEUS_NAMESPACES = ['monitoring', 'prometheus', 'observability', 'istio-system'];
+const COMMON_PROMETHEUS_NAMESPACES = ['monitoring', 'prometheus', 'observability', 'istio-system', 'mimir', 'vm'];
 
-const PROMETHEUS_NAME_PATTERN = /prometheus|thanos-query/;
+/** A Service that answers PromQL, under the name and port that its Helm chart or operator gives it. */
+interface QueryService {
+  readonly product: string;
+  readonly name: RegExp;
+  /** The port numbers or names, best first. */
+  readonly ports: readonly (number | string)[];
+  readonly path?: string;
+}
+
 /** Helm charts also put "prometheus" in the names of these Services, which are not Prometheus servers. */
-const AUXILIARY_SERVICE_PATTERN =
-  /operator|exporter|alertmanager|adapter|pushgateway|kube-state|grafana|reloader|thanos-discovery/;
+const AUXILIARY_NAMES =
+  'operator|exporter|alertmanager|adapter|pushgateway|kube-state|grafana|reloader|thanos-discovery';
 
-const toPrometheusAddress = (service: KubeObject): string | null => {
+/** Of one product's Services in a namespace, only those of the first entry are used. */
+const QUERY_SERVICES: readonly QueryService[] = [
+  // https://docs.victoriametrics.com/victoriametrics/integrations/grafana. The operator's VMSingle also uses 8429.
+  { product: 'victoria-metrics', name: /^vmsingle\b|victoria-?metrics(?:-single)?(?:-server)?$/, ports: [8428, 8429] },
+  { product: 'victoria-metrics-cluster', name: /vmselect/, ports: [8481], path: '/select/0/prometheus' },
+  // Mimir's gateway sets a default tenant, which its query frontend does not.
+  { product: 'mimir', name: /mimir.*(?<!store)-(?:gateway|nginx)$/, ports: [80, 8080], path: '/prometheus' },
+  { product: 'mimir', name: /mimir.*-query-frontend$/, ports: [8080], path: '/prometheus' },
+  // GoogleCloudPlatform/prometheus-engine, examples/frontend.yaml. Many apps have a `frontend` on another port.
+  { product: 'google', name: /^frontend$/, ports: [9090] },
+  // A name that ends in `prometheus` is a server whatever else it contains, because the Helm release may be called
+  // `prometheus-operator`.
+  {
+    product: 'prometheus',
+    name: new RegExp(`prometheus$|^(?!.*(?:${AUXILIARY_NAMES})).*(?:prometheus|thanos-query)`),
+    ports: [9090, 'web', 'http-web'],
+  },
+];
+
+interface FoundService {
+  readonly address: string;
+  /** The namespace and the product. */
+  readonly installation: string;
+  /** Lower is better. */
+  readonly rank: number;
+}
+
+const recogniseQueryService = (service: KubeObject): FoundService | null => {
   const { name, namespace } = service.metadata;
-  const ports = asBuiltInKind('Service', service).spec?.ports ?? [];
-  const port =
-    ports.find((servicePort) => servicePort.port === 9090 || String(servicePort.targetPort) === '9090') ??
-    ports.find((servicePort) => /^(http-)?web$/.test(servicePort.name ?? ''));
-  // A name that ends in `prometheus` is a server even if it contains a word such as `operator`, because the Helm
-  // release may be called `prometheus-operator`.
-  const isServer =
-    PROMETHEUS_NAME_PATTERN.test(name) && (name.endsWith('prometheus') || !AUXILIARY_SERVICE_PATTERN.test(name));
-  return isServer && port !== undefined ? `service://${namespace}/${name}:${port.port}` : null;
+  const { ports = [], clusterIP } = asBuiltInKind('Service', service).spec ?? {};
+  for (const [index, known] of QUERY_SERVICES.entries()) {
+    if (!known.name.test(name)) continue;
+    const [port] = known.ports.flatMap((wanted) =>
+      ports.filter(
+        (own) =>
+          own.name === wanted ||
+          own.port === wanted ||
+          (typeof wanted === 'number' && Number(own.targetPort) === wanted),
+      ),
+    );
+    if (port === undefined) continue;
+    const address = `service://${namespace}/${name}:${port.port}${known.path ?? ''}`;
+    return { address, installation: `${namespace} ${known.product}`, rank: 2 * index + Number(clusterIP === 'None') };
+  }
+  return null;
 };
 
-const isHeadlessService = (service: KubeObject): boolean =>
-  asBuiltInKind('Service', service).spec?.clusterIP === 'None';
-
 /**
- * Recognises Prometheus Services by name and port. A headless Service, such as `prometheus-operated`, is used only if
- * its namespace has no other Prometheus Service.
+ * Recognises Prometheus and compatible stores by their Services' names and ports. A headless Service, such as
+ * `prometheus-operated`, is used only if the product has no other Service in its namespace.
  */
 export const listPrometheusAddresses = (services: readonly KubeObject[]): readonly string[] => {
-  const servers = services.filter((service) => toPrometheusAddress(service) !== null);
-  const hasRegularServiceInNamespace = ({ metadata }: KubeObject): boolean =>
-    servers.some((service) => service.metadata.namespace === metadata.namespace && !isHeadlessService(service));
-  return servers
-    .filter((service) => !isHeadlessService(service) || !hasRegularServiceInNamespace(service))
-    .map(toPrometheusAddress)
-    .filter((address) => address !== null);
+  const found = services.flatMap((service) => recogniseQueryService(service) ?? []);
+  return found
+    .filter(
+      ({ installation, rank }) => !found.some((other) => other.installation === installation && other.rank < rank),
+    )
+    .map(({ address }) => address);
 };
 
 export const discoverPrometheusAddresses = async (
