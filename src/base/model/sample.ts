@@ -107,6 +107,8 @@ export type BoundQuery = {
   readonly source?: MetricSource;
   readonly replicaLabels: readonly string[];
   readonly podList: ListRef;
+  /** The version's pods during a rollout. A provider that has scrapes of them all knows when the next one is due. */
+  readonly podNames?: readonly string[];
   readonly metricEndpoint?: MetricEndpoint;
   /**
    * Set for a preset's metric, which is analysed by route. It lists the paths of the kubelet's probes, which must keep

@@ -1,6 +1,7 @@
 // Discovers an app's request counters from the metrics provider. Apps name their counters freely, so no list of names
 // is complete.
 
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import type { MetricSpec } from '../../base/model/metric-spec.ts';
 import type { BoundQuery, Series } from '../../base/model/sample.ts';
 import type { MetricsProvider } from '../../base/ports/metrics-provider.ts';
@@ -16,8 +17,8 @@ import type { Ms } from '../../base/util/units.ts';
 import { ALL_POD_MATCHERS } from './preset-pod-labels.ts';
 
 /**
- * Returns stable's series that match a selector, with the metric name in each id. The result is empty if the provider
- * does not respond.
+ * Returns stable's series that match a selector, with the metric name in each id. The result is empty if the search
+ * fails.
  */
 export type SeriesBrowser = (selector: string) => Promise<readonly Series[]>;
 
@@ -35,6 +36,7 @@ export const createSeriesLookupBySelector =
     source: Pick<MetricsProvider, 'sample'>,
     bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
     { now, signal }: { readonly now: Ms; readonly signal: AbortSignal },
+    report: ReportFinding = () => {},
   ): SeriesBrowser =>
   async (selector) => {
     const queries = bind([
@@ -42,6 +44,14 @@ export const createSeriesLookupBySelector =
     ]);
     const namedQueries = queries.map((query) => ({ ...query, named: true as const }));
     const samples = await source.sample(namedQueries, now, now, signal);
+    for (const sample of samples) {
+      if (sample.kind !== 'error') continue;
+      report(sample.code === 'metric-invalid' ? 'query-rejected' : 'metrics-provider-unreachable', {
+        where: 'metrics',
+        message: `The search for stable's counters failed: ${sample.message}.`,
+        advice: 'Name the counter in a metric with `requests` and `failures`.',
+      });
+    }
     return samples.flatMap((sample) => (sample.kind === 'counters' ? sample.requests : []));
   };
 

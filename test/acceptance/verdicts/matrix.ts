@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { listWorkloadImages } from '../../audit/cluster-state.ts';
 import { NEW_IMAGE, runQuickStartRelease, runWithUserTraffic } from '../../sandbox/app/release.ts';
 import type { Sandbox } from '../../sandbox/index.ts';
+import { STORE_KINDS, type StoreKind } from '../../sandbox/prometheus/stores.ts';
 import { AWS_KEYS } from '../../sandbox/stores/usages.ts';
 import { waitMs } from '../harness/lifecycle.ts';
 import { STABLE_IMAGE } from '../harness/shop.ts';
@@ -24,10 +25,10 @@ const listStableImages = ({ recorder }: Sandbox): readonly string[] =>
     .filter((image, index, images) => image !== images[index - 1]);
 
 /** Releases a version with the fault, or an equal version if it is null. */
-export const expectRightVerdict = async (row: Row, fault: Fault | null): Promise<void> => {
+export const expectRightVerdict = async (row: Row, fault: Fault | null, store?: StoreKind): Promise<void> => {
   // Scrapes and buckets then have the same offsets, whichever tests ran before.
   await waitMs(HOUR_MS - (Date.now() % HOUR_MS));
-  const scenario = { ...buildScenario(row, fault), extraRbacRules: listExtraRbacRules(row) };
+  const scenario = { ...buildScenario(row, fault), extraRbacRules: listExtraRbacRules(row), prometheus: { store } };
   const deployed = buildDeployedApp(row, scenario);
   const options = { seed: chooseConditions(row).seed, namespaces: ['shop', 'traefik'] };
   await runWithUserTraffic(scenario, deployed, options, async (sandbox, app) => {
@@ -52,24 +53,30 @@ export const expectRightVerdict = async (row: Row, fault: Fault | null): Promise
 
 /** Rows have two or three releases each, so this stride takes equal and bad versions alike. */
 const SAMPLE_STRIDE = 7;
+/** The other stores repeat the rows, and so get a smaller sample. */
+const STORE_SAMPLE_STRIDE = 29;
 
-const isSampled = (row: Row, index: number): boolean =>
-  process.env['FULL'] === '1' || row.name.startsWith('README.md') || (index + MATRIX_SEED) % SAMPLE_STRIDE === 0;
+const isSampled = (row: Row, index: number, store?: StoreKind): boolean => {
+  if (process.env['FULL'] === '1') return true;
+  if (store !== undefined) return (index + MATRIX_SEED + STORE_KINDS.indexOf(store)) % STORE_SAMPLE_STRIDE === 0;
+  return row.name.startsWith('README.md') || (index + MATRIX_SEED) % SAMPLE_STRIDE === 0;
+};
 
-export const testRows = (rows: readonly Row[]): void => {
+/** Plays the rows on a plain Prometheus, or behind `store`. */
+export const testRows = (rows: readonly Row[], store?: StoreKind): void => {
   test('every metric reads a series that row.ts has a bad version for', () => {
     expect(rows.length).toBeGreaterThan(0);
     expect(rows.flatMap(listSeriesWithoutFault)).toEqual([]);
   });
 
   const releases = rows.flatMap((row) => [null, ...listFaults(row)].map((fault) => ({ row, fault })));
-  const sample = releases.filter(({ row }, index) => isSampled(row, index));
+  const sample = releases.filter(({ row }, index) => isSampled(row, index, store));
   describe(`${sample.length} of ${releases.length} releases`, () => {
     for (const { row, fault } of sample) {
       const { scrapeSeconds, errorRate } = chooseConditions(row);
       const outcome = fault === null ? 'promotes an equal version' : `stops a version with the fault "${fault}"`;
       const title = `${row.name} (${scrapeSeconds}s scrapes, ${100 * errorRate}% errors) ${outcome}`;
-      test(title, () => expectRightVerdict(row, fault));
+      test(title, () => expectRightVerdict(row, fault, store));
     }
   });
 };

@@ -163,7 +163,7 @@ describe('counter queries to Prometheus', () => {
 
   test('reports counters as stale if their newest point is older than five minutes', async () => {
     const { source } = await startMockPrometheus({
-      'r{a="b"}[900000ms]': formatMatrixResponse({ metric: {}, values: [[250, '1']] }),
+      'r{a="b"}[600000ms]': formatMatrixResponse({ metric: {}, values: [[250, '1']] }),
     });
 
     const [sample] = await source.sample([countedQuery], 0, 600_000, signal);

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { createPrometheusQueryRunner } from '../../../src/adapters/providers/prometheus/query.ts';
+import { createPrometheusClient } from '../../../src/adapters/providers/prometheus/query.ts';
 import { graphiteVendor } from '../../../src/adapters/providers/vendors/list.ts';
 import { fetchVendorRows } from '../../../src/adapters/providers/vendors/request.ts';
 import { fetchEndpointJson } from '../../../src/adapters/providers/web/json-endpoint.ts';
@@ -44,7 +44,7 @@ describe.each([
   test('ends a Prometheus query without a retry', async () => {
     const { origin, requests, clients } = await startServer();
 
-    const result = await createPrometheusQueryRunner({ ...clients, spec: buildSpec(origin) })('up', null, signal);
+    const result = await createPrometheusClient({ ...clients, spec: buildSpec(origin) }).runQuery('up', null, signal);
 
     expect(result).toMatchObject({
       problem: { code: 'metrics-unreachable', message: matchLimitAndRemedy(maxBytes, 'series') },

@@ -5,13 +5,13 @@ import type { LabelledSeries } from '../../../base/promql/selectors.ts';
 import { type Ms, ok, type Result } from '../../../base/util/units.ts';
 import { buildSumSubquery, fetchSummedCounters, type LocallySummedPods } from './aggregation/fetch-sums.ts';
 import { type AggregationPlan, planAggregation } from './aggregation/plan.ts';
-import { fetchRepresentativeSeries } from './aggregation/size.ts';
 import { fetchAtScrapeTimes, type TimeRange } from './aggregation/subquery.ts';
 import {
   type CounterOrLatencyQuery,
   type CounterSource,
   fetchCounterSeries,
   getRequestCounterSource,
+  listCounterSources,
   narrowCounterSource,
 } from './counter-source.ts';
 import type { PrometheusQueryResult, QueryProblem, RunQuery } from './response.ts';
@@ -31,8 +31,10 @@ const SHORT_LOOKBACK_MS: Ms = 60_000;
 /** Reads the counters of one query. */
 export interface CounterReader {
   readonly isAggregated: boolean;
-  /** Reads the points in the range, and at least the one before it. */
-  readonly poll: (source: CounterSource, range: TimeRange) => Promise<PrometheusQueryResult>;
+  readonly sources: readonly CounterSource[];
+  /** Returns from when to read, so that each series also has a point before the range. */
+  readonly getRangeStart: (range: TimeRange) => Ms;
+  readonly poll: (source: CounterSource, range: TimeRange, signal: AbortSignal) => Promise<PrometheusQueryResult>;
   readonly readHistory: (source: CounterSource, range: TimeRange) => Promise<PrometheusQueryResult>;
 }
 
@@ -54,7 +56,6 @@ export const createCounterReaderOpener = (runQuery: RunQuery, maxRawSeries: numb
   const planByMetric = new Map<string, Promise<PlanResult>>();
   const localPodsBySource = new Map<string, LocallySummedPods>();
   return async (query, batch, at, signal) => {
-    if (query.kind === 'counted' && query.named === true) return ok(createLookupReader(runQuery, query, signal));
     const stable = batch.find(({ metric, version }) => metric === query.metric && version === 'stable');
     const plannedQuery = stable === undefined || stable.kind === 'measured' ? query : stable;
     const pendingPlan =
@@ -69,15 +70,16 @@ export const createCounterReaderOpener = (runQuery: RunQuery, maxRawSeries: numb
     if (plan === null) return ok(createRawReader(runQuery, query, signal));
     return ok({
       isAggregated: true,
-      poll: (source, { from, to }) => {
-        const range = { from: Math.min(from - plan.scrapeIntervalMs, to - SHORT_LOOKBACK_MS), to };
+      sources: listCounterSources(query, true),
+      getRangeStart: ({ from, to }) => Math.min(from - plan.scrapeIntervalMs, to - SHORT_LOOKBACK_MS),
+      poll: (source, range, pollSignal) => {
         const key = JSON.stringify([query.metric, query.version, source.role]);
         const localPods = localPodsBySource.get(key) ?? new Map();
         localPodsBySource.set(key, localPods);
         return fetchSummedCounters(
           runQuery,
           { query, source, plan, grouping: plan.pollGrouping, range, localPods },
-          signal,
+          pollSignal,
         );
       },
       readHistory: (source, range) =>
@@ -98,21 +100,15 @@ const planSupportedAggregation: typeof planAggregation = async (runQuery, query,
   if (plan === null) return planResult;
   const source = narrowCounterSource(getRequestCounterSource(query), [plan.largestPodMatcher]);
   const subquery = buildSumSubquery(source, plan, plan.pollGrouping);
+  // The range is long enough for a store that gets its samples late.
   const trial = await fetchAtScrapeTimes(
     runQuery,
     subquery,
-    { from: options.at - 4 * plan.scrapeIntervalMs, to: options.at },
+    { from: options.at - COUNTER_LOOKBACK_MS, to: options.at },
     signal,
   );
   if (!trial.ok) return trial.problem.code === 'metric-invalid' ? ok(null) : trial;
   return ok(trial.value.series.some(({ points }) => points.length > 0) ? plan : null);
-};
-
-/** Creates the reader for pre-flight's search for metric names, which needs every label but not every pod. */
-const createLookupReader = (runQuery: RunQuery, query: CounterOrLatencyQuery, signal: AbortSignal): CounterReader => {
-  const poll: CounterReader['poll'] = (source, { to }) =>
-    fetchRepresentativeSeries(runQuery, query, source, to, signal);
-  return { isAggregated: false, poll, readHistory: poll };
 };
 
 /** History is read in chunks, because hours of raw points exceed providers' response limits. */
@@ -122,11 +118,12 @@ const MAX_HISTORY_POINTS = 500_000;
 
 const createRawReader = (runQuery: RunQuery, query: CounterOrLatencyQuery, signal: AbortSignal): CounterReader => ({
   isAggregated: false,
-  poll: (source, { from, to }) => {
-    const lookback =
-      query.kind === 'counted' && source.histogramFunction === undefined ? COUNTER_LOOKBACK_MS : SHORT_LOOKBACK_MS;
-    return fetchCounterSeries(runQuery, query, source, { from: from - lookback, to }, signal);
+  sources: listCounterSources(query, false),
+  getRangeStart: ({ from }) => {
+    const isPlainCounter = query.kind === 'counted' && getRequestCounterSource(query).histogramFunction === undefined;
+    return from - (isPlainCounter ? COUNTER_LOOKBACK_MS : SHORT_LOOKBACK_MS);
   },
+  poll: (source, range, pollSignal) => fetchCounterSeries(runQuery, query, source, range, pollSignal),
   // If one chunk fails, the whole read fails, because the gap would look like a period without traffic.
   readHistory: async (source, { from, to }) => {
     const allSeries: LabelledSeries[] = [];

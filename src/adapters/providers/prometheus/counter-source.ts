@@ -1,13 +1,16 @@
 // Names the counters that a query reads, and fetches them without aggregation.
 
 import type { BoundQuery } from '../../../base/model/sample.ts';
+import type { LabelMatcher } from '../../../base/promql/matcher.ts';
 import {
   addSelectorMatchers,
   buildRangeQuery,
+  compileSelector,
+  type LabelledSeries,
   toHistogramSumSelector,
   unwrapNativeHistogramCount,
 } from '../../../base/promql/selectors.ts';
-import { type Ms, ok } from '../../../base/util/units.ts';
+import { type Ms, ok, type Result } from '../../../base/util/units.ts';
 import {
   fetchAtScrapeTimes,
   listScrapeTargetLabels,
@@ -15,7 +18,7 @@ import {
   selectSampleInStep,
   type TimeRange,
 } from './aggregation/subquery.ts';
-import type { PrometheusQueryResult, RunQuery } from './response.ts';
+import type { PrometheusQueryResult, QueryProblem, RunQuery } from './response.ts';
 
 export type CounterOrLatencyQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };
 
@@ -26,6 +29,12 @@ export interface CounterSource {
   /** The PromQL function that extracts the counter from a native histogram. Unset for ordinary series. */
   readonly histogramFunction?: 'histogram_count' | 'histogram_sum';
 }
+
+export interface CounterSeries extends LabelledSeries {
+  readonly role: CounterSource['role'];
+}
+
+export type CountersResult = Result<readonly CounterSeries[], QueryProblem>;
 
 /** Returns the source of a metric's `requests` or `failures`. */
 export const getCountedSource = (
@@ -49,6 +58,40 @@ export const getSumCounterSource = ({ histogram, form }: BoundQuery & { kind: 'l
   const selector = toHistogramSumSelector(histogram);
   return selector === null ? null : { role: 'sums', selector };
 };
+
+/** True if every series that passes all of `matchers` also passes `other`. */
+const impliesMatcher = (matchers: readonly LabelMatcher[], other: LabelMatcher): boolean =>
+  matchers.some(({ label, operator, value, matches }) => {
+    if (label !== other.label) return false;
+    if (operator === '=') return other.matches(value);
+    return other.operator === '!=' ? !matches(other.value) : operator === other.operator && value === other.value;
+  });
+
+/** True if `failures` can only select some of the series of `requests`. */
+const areFailuresAmongRequests = (requests: CounterSource, failures: CounterSource): boolean => {
+  const [all, some] = [compileSelector(requests.selector), compileSelector(failures.selector)];
+  if (!all.ok || !some.ok || requests.histogramFunction !== failures.histogramFunction) return false;
+  if (requests.selector === failures.selector) return true;
+  const isSameMetric = all.value.metric !== null && all.value.metric === some.value.metric;
+  return isSameMetric && all.value.matchers.every((matcher) => impliesMatcher(some.value.matchers, matcher));
+};
+
+/**
+ * Lists the sources that a query needs, with the requests first. Failures that are among the raw requests need no
+ * query. Sums always do, because they merge the routes on which `failures` may filter.
+ */
+export const listCounterSources = (query: CounterOrLatencyQuery, isAggregated: boolean): readonly CounterSource[] => {
+  const requests = getRequestCounterSource(query);
+  const other = query.kind === 'counted' ? getCountedSource(query, 'failures') : getSumCounterSource(query);
+  if (other === null) return [requests];
+  return other.role === 'failures' && !isAggregated && areFailuresAmongRequests(requests, other)
+    ? [requests]
+    : [requests, other];
+};
+
+/** Selects the current value of each counter. */
+export const selectCounters = ({ selector, histogramFunction }: CounterSource): string =>
+  histogramFunction === undefined ? selector : `${histogramFunction}(${selector})`;
 
 export const narrowCounterSource = (source: CounterSource, matchers: readonly string[]): CounterSource => ({
   ...source,

@@ -4,7 +4,9 @@ import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { Http } from '../../../base/ports/http.ts';
 import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
 import { createSecretRedactor } from '../../../base/util/redact.ts';
+import { asArray, asRecord, parseJson } from '../../../base/util/shape.ts';
 import { type Ms, problem } from '../../../base/util/units.ts';
+import type { ListMetricNames } from './name-patterns.ts';
 import { createUnreachable, type PrometheusQueryResult, parseQueryReply, type RunQuery } from './response.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -27,17 +29,22 @@ interface RawQueryResult {
   readonly body: string | null;
 }
 
+interface PrometheusClient {
+  readonly runQuery: RunQuery;
+  readonly listMetricNames: ListMetricNames;
+}
+
 type SendQuery = (url: URL, signal: AbortSignal) => Promise<RawQueryResult>;
 
 /**
- * Creates a function that runs one instant query, by URL or through the API server's proxy.
+ * Creates a client that reaches Prometheus by URL or through the API server's proxy.
  *
  * VictoriaMetrics evaluates a query for the current time with data from 30 s ago, unless `nocache` is set
  * (VictoriaMetrics/VictoriaMetrics, app/vmselect/prometheus/prometheus.go, `QueryHandler`, and
  * `-search.latencyOffset`). That parameter is sent only to VictoriaMetrics, because other providers may reject unknown
  * parameters.
  */
-export const createPrometheusQueryRunner = (options: QueryOptions): RunQuery => {
+export const createPrometheusClient = (options: QueryOptions): PrometheusClient => {
   const { address, login } = options.spec;
   const http = (login && options.logIn?.(login)) ?? options.http;
   const redact = createProviderSecretRedactor(options.spec);
@@ -46,8 +53,8 @@ export const createPrometheusQueryRunner = (options: QueryOptions): RunQuery => 
       ? createDirectQuerySender({ ...options, http }, address)
       : createProxiedQuerySender(options, address);
   let needsNoCache = false;
-  return async (query, at, signal) => {
-    const url = buildInstantQueryUrl(address, { query, ...(at === null ? {} : { time: (at / 1000).toFixed(3) }) });
+  const runQuery: RunQuery = async (query, at, signal) => {
+    const url = buildApiUrl(address, 'query', { query, ...(at === null ? {} : { time: (at / 1000).toFixed(3) }) });
     const hasLatencyParameter = ['nocache', 'latency_offset'].some((name) => url.searchParams.has(name));
     const withNoCache = (): URL => withQueryParameter(url, 'nocache', '1');
     let response = await send(needsNoCache && !hasLatencyParameter ? withNoCache() : url, signal);
@@ -58,6 +65,12 @@ export const createPrometheusQueryRunner = (options: QueryOptions): RunQuery => 
     const { result } = response;
     return result.ok ? result : problem({ ...result.problem, message: redact(result.problem.message) });
   };
+  const listMetricNames: ListMetricNames = async (signal) => {
+    const { body } = await send(buildApiUrl(address, 'label/__name__/values', {}), signal);
+    const { status, data } = asRecord(parseJson(body ?? ''));
+    return status === 'success' ? asArray(data).filter((name) => typeof name === 'string') : null;
+  };
+  return { runQuery, listMetricNames };
 };
 
 /**
@@ -139,9 +152,9 @@ export const getProviderBaseUrl = (address: Address): URL =>
   address.kind === 'url' ? new URL(address.url) : new URL(address.path ?? '/', 'http://service');
 
 /** Keeps the base URL's path and query string, because providers use path prefixes and query options. */
-const buildInstantQueryUrl = (address: Address, parameters: Readonly<Record<string, string>>): URL => {
+const buildApiUrl = (address: Address, path: string, parameters: Readonly<Record<string, string>>): URL => {
   const url = getProviderBaseUrl(address);
-  url.pathname = `${url.pathname.replace(/\/+$/, '')}/api/v1/query`;
+  url.pathname = `${url.pathname.replace(/\/+$/, '')}/api/v1/${path}`;
   for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value);
   return url;
 };

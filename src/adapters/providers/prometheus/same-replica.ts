@@ -2,26 +2,19 @@
 // scrapes at its own moments. The failures or the `_sum` of one replica do not belong to the requests of another: they
 // would look like scrapes without a request, or like a changed error rate or mean latency.
 
-import { compileSelector, type LabelledSeries } from '../../../base/promql/selectors.ts';
-import { ok } from '../../../base/util/units.ts';
+import type { LabelledSeries } from '../../../base/promql/selectors.ts';
 import type { PrometheusQueryResult } from './response.ts';
 
 /** Two replicas that answer at random need two attempts on average. A release has hundreds of polls to get right. */
 const MAX_ATTEMPTS = 20;
 
-interface RawSelectors {
-  readonly requests: string;
-  readonly counters: string;
-}
-
 /**
  * Returns the counters of the replica that returned `requests`, and repeats `fetchCounters` if needed. `key` names the
- * metric and version. `selectors` is null if the responses are computed and so lack labels.
+ * metric and version.
  */
 export type FetchFromSameReplica = (
   key: string,
   requests: Promise<PrometheusQueryResult>,
-  selectors: RawSelectors | null,
   fetchCounters: () => Promise<PrometheusQueryResult>,
 ) => Promise<PrometheusQueryResult>;
 
@@ -39,28 +32,6 @@ const hasSharedScrape = (requests: readonly LabelledSeries[], counters: readonly
   return requests.some((series) => listScrapeKeys(series).some((key) => scrapes.has(key)));
 };
 
-const selectSeries = (selector: string, series: readonly LabelledSeries[]): readonly LabelledSeries[] => {
-  const compiled = compileSelector(selector);
-  if (!compiled.ok) return [];
-  const { matchesName, matchesLabels } = compiled.value;
-  return series.filter(
-    ({ labels }) => matchesName(labels['__name__'] ?? '') && matchesLabels(new Map(Object.entries(labels))),
-  );
-};
-
-/**
- * Failures are usually some of the requests' series, and can then be taken from those. This also corrects an empty
- * response from a replica that has not scraped the first failures yet, which would make them count as successes.
- */
-const selectCountersFromRequests = (
-  selectors: RawSelectors,
-  requests: readonly LabelledSeries[],
-  counters: readonly LabelledSeries[],
-): readonly LabelledSeries[] => {
-  const isSubset = selectSeries(selectors.requests, counters).length === counters.length;
-  return isSubset ? selectSeries(selectors.counters, requests) : [];
-};
-
 /**
  * Counters from different scrape targets or recording rules never share a timestamp. So if the attempts run out or time
  * out, the metric's query is not repeated until its responses match again.
@@ -68,16 +39,12 @@ const selectCountersFromRequests = (
 export const createReplicaMatcher = (): ReplicaMatcher => {
   const unmatchedKeys = new Set<string>();
   let hasSeenMismatch = false;
-  const fetchFromSameReplica: FetchFromSameReplica = async (key, pendingRequests, selectors, fetchCounters) => {
+  const fetchFromSameReplica: FetchFromSameReplica = async (key, pendingRequests, fetchCounters) => {
     const attempts = unmatchedKeys.has(key) ? 1 : MAX_ATTEMPTS;
     for (let attempt = 1; ; attempt += 1) {
       const [requests, counters] = await Promise.all([pendingRequests, fetchCounters()]);
       if (!requests.ok || !counters.ok || requests.value.series.length === 0) return counters;
       const isSameScrape = hasSharedScrape(requests.value.series, counters.value.series);
-      if (!isSameScrape && selectors !== null) {
-        const series = selectCountersFromRequests(selectors, requests.value.series, counters.value.series);
-        if (series.length > 0) return ok({ ...requests.value, series });
-      }
       const isMatch = isSameScrape || counters.value.series.length === 0;
       hasSeenMismatch ||= !isMatch;
       if (isMatch) unmatchedKeys.delete(key);

@@ -68,10 +68,10 @@ export const deduplicateReplicaSeries = (
   );
 };
 
-const serializeLabels = (labels: Labels, omittedLabels: ReadonlySet<string>): string =>
+export const serializeLabels = (labels: Labels, omittedLabels?: ReadonlySet<string>): string =>
   JSON.stringify(
     Object.entries(labels)
-      .filter(([name]) => !omittedLabels.has(name))
+      .filter(([name]) => !omittedLabels?.has(name))
       .sort(([a], [b]) => (a < b ? -1 : 1)),
   );
 
@@ -96,8 +96,6 @@ const createSeriesIdFunction = (
 
 type ReplicaGroup = readonly [LabelledSeries, ...LabelledSeries[]];
 
-const NO_OMITTED_LABELS: ReadonlySet<string> = new Set();
-
 /**
  * Groups series by a key. Each group is sorted by labels, so that the same Prometheus replica comes first on every
  * poll.
@@ -116,11 +114,7 @@ const groupSeriesByKey = (
   const compareStrings = (a: string, b: string): number => Number(a > b) - Number(a < b);
   return [...groups]
     .sort(([a], [b]) => compareStrings(a, b))
-    .map(([, group]) =>
-      group.sort((a, b) =>
-        compareStrings(serializeLabels(a.labels, NO_OMITTED_LABELS), serializeLabels(b.labels, NO_OMITTED_LABELS)),
-      ),
-    );
+    .map(([, group]) => group.sort((a, b) => compareStrings(serializeLabels(a.labels), serializeLabels(b.labels))));
 };
 
 /** Merges the points from all Prometheus replicas in time order. On equal timestamps, the first replica wins. */

@@ -11,7 +11,7 @@ import {
 import { checkRecordedRatesUsedAsCounters } from '../rules/gauges.ts';
 import { checkThresholdAboveLastBucket } from '../rules/last-bucket.ts';
 import { fetchRepresentativeSeries } from './aggregation/size.ts';
-import { getCountedSource } from './counter-source.ts';
+import { getCountedSource, listCounterSources } from './counter-source.ts';
 import {
   aboutMissingData,
   explainEmptySelector,
@@ -36,11 +36,11 @@ const POLL_INTERVAL_MS = 5_000;
 
 /** Runs every query once at the provider's current time. An unreachable provider is reported only once. */
 export const checkPrometheusQueries = async (
-  runQuery: RunQuery,
+  selectRunner: (query: BoundQuery) => RunQuery,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<ProviderCheckResult> => {
-  const results = await Promise.all(queries.map((query) => checkPrometheusQuery(runQuery, query, signal)));
+  const results = await Promise.all(queries.map((query) => checkPrometheusQuery(selectRunner(query), query, signal)));
   const intervals = results.flatMap(({ rawSeries }) => estimateScrapeInterval(rawSeries) ?? []);
   const bucketFindings = queries.flatMap((query, index) =>
     collectFindings((report) =>
@@ -109,10 +109,13 @@ const checkRequestsAndFailuresQuery = async (
   signal: AbortSignal,
   report: ReportFinding,
 ): Promise<QueryCheckResult> => {
-  const [requests, failures] = await Promise.all([
-    fetchRepresentativeSeries(runQuery, query, getCountedSource(query, 'requests'), null, signal),
-    fetchRepresentativeSeries(runQuery, query, getCountedSource(query, 'failures'), null, signal),
-  ]);
+  const fetchSeries = (role: 'requests' | 'failures') =>
+    fetchRepresentativeSeries(runQuery, query, getCountedSource(query, role), null, signal);
+  // `auto` tries dozens of presets without series, whose failures are among their requests and so have none either.
+  const pendingFailures = listCounterSources(query, false).length > 1 ? fetchSeries('failures') : null;
+  const requests = await fetchSeries('requests');
+  const failures = await (pendingFailures ??
+    (requests.ok && !isEmptyQueryResult(requests) ? fetchSeries('failures') : requests));
   if (!requests.ok || !failures.ok) {
     for (const response of [requests, failures]) if (!response.ok) reportQueryError(query, response.problem, report);
     return { rawSeries: [] };

@@ -178,6 +178,9 @@ export const bindMetricQueries = (
       ...(spec.source !== undefined && { source: spec.source }),
       replicaLabels: spec.replicaLabels,
       podList: workload.getPodsRef(cache, target, version),
+      ...(options.samplingContext && {
+        podNames: workload.listPods(cache, target, version).map(({ metadata }) => metadata.name),
+      }),
       ...(spec.kind !== 'measured' &&
         spec.signals !== undefined && { probePaths: spec.signals.probes.flatMap(({ route }) => route ?? []) }),
     };

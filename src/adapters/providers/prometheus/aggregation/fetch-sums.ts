@@ -16,11 +16,9 @@ import type { PrometheusQueryResult, QueryProblem, RunQuery } from '../response.
 import { type LastSamplesByTarget, sumSeriesLocally } from './local-sums.ts';
 import { type AggregationPlan, escapePromqlRegex, type SeriesGrouping } from './plan.ts';
 import {
-  buildLabelValuesKey,
   fetchAtScrapeTimes,
-  isExpressionResult,
+  isLastScrapeSmaller,
   type ScrapeSubquery,
-  type SubqueryResult,
   type SubqueryStep,
   type TimeRange,
   withConstantLabel,
@@ -38,6 +36,7 @@ export interface SumRequest {
   readonly localPods: LocallySummedPods;
 }
 
+/** Returns the sums, and the sizes of the scrapes that Prometheus has summed. */
 export const fetchSummedCounters = async (
   runQuery: RunQuery,
   request: SumRequest,
@@ -57,8 +56,7 @@ export const fetchSummedCounters = async (
   const seriesByPod = Map.groupBy(shards.flat(), ({ labels }) => labels[plan.podLabel] ?? '');
   const podResults = await Promise.all(
     [...seriesByPod].map(async ([pod, series]): Promise<PrometheusQueryResult> => {
-      if (!localPods.has(pod) && !series.some(hasDecrease))
-        return ok({ type: 'matrix', series: series.filter(isExpressionResult) });
+      if (!localPods.has(pod) && !hasFallenSum(series)) return ok({ type: 'matrix', series });
       const memory = localPods.get(pod) ?? new Map();
       localPods.set(pod, memory);
       const podSource = narrowCounterSource(source, [`${plan.podLabel}=${JSON.stringify(pod)}`]);
@@ -91,7 +89,7 @@ const fetchShard = async (
   );
   if (!response.ok) return response;
   const pods = new Set(response.value.labelsWithoutTimestamp.map((labels) => labels[plan.podLabel] ?? ''));
-  const series = dropIncompleteLastScrapes(response.value, plan.targetLabels).filter(
+  const series = [...response.value.series, ...response.value.seriesCounts].filter(
     ({ labels }) => !pods.has(labels[plan.podLabel] ?? ''),
   );
   if (pods.size === 0) return ok(series);
@@ -99,9 +97,7 @@ const fetchShard = async (
   const podMatcher = `${plan.podLabel}=~${JSON.stringify([...pods].map(escapePromqlRegex).join('|'))}`;
   const podSubquery = buildSumSubquery(narrowCounterSource(source, [podMatcher]), plan, grouping);
   const podResponse = await fetchAtScrapeTimes(runQuery, podSubquery, range, signal);
-  return podResponse.ok
-    ? ok([...series, ...dropIncompleteLastScrapes(podResponse.value, plan.targetLabels)])
-    : podResponse;
+  return podResponse.ok ? ok([...series, ...podResponse.value.series, ...podResponse.value.seriesCounts]) : podResponse;
 };
 
 export const buildSumSubquery = (
@@ -119,29 +115,12 @@ export const buildSumSubquery = (
   return { buildExpressions, selector, timestampSelector: selector, targetLabels, stepMs };
 };
 
-const hasDecrease = ({ points }: LabelledSeries): boolean =>
-  points.some(([, value], index) => value < (points[index - 1]?.[1] ?? 0));
-
-/**
- * Drops a target's last scrape if it has fewer series than the one before. Remote write delivers a scrape in several
- * parts, so the rest may still arrive. Returns both the sums and the sizes.
- */
-const dropIncompleteLastScrapes = (
-  { series, seriesCounts }: SubqueryResult,
-  targetLabels: readonly string[],
-): readonly LabelledSeries[] => {
-  const incompleteAtByTarget = new Map<string, number>();
-  for (const { labels, points } of seriesCounts) {
-    const [before, last] = [points.at(-2), points.at(-1)];
-    if (before !== undefined && last !== undefined && last[1] < before[1])
-      incompleteAtByTarget.set(buildLabelValuesKey(labels, targetLabels), last[0]);
-  }
-  const allSeries = [...series, ...seriesCounts];
-  if (incompleteAtByTarget.size === 0) return allSeries;
-  return allSeries.map(({ labels, points }) => {
-    const incompleteAt = incompleteAtByTarget.get(buildLabelValuesKey(labels, targetLabels));
-    return { labels, points: points.filter(([at]) => at !== incompleteAt) };
-  });
+/** A last scrape with fewer series may still be arriving, so only the next one shows whether its sums have fallen. */
+const hasFallenSum = (podSeries: readonly LabelledSeries[]): boolean => {
+  const end = podSeries.some(isLastScrapeSmaller) ? -1 : undefined;
+  return podSeries.some(({ points }) =>
+    points.slice(0, end).some(([, value], index) => value < (points[index - 1]?.[1] ?? 0)),
+  );
 };
 
 /**

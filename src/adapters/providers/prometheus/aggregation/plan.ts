@@ -22,6 +22,7 @@ import {
   fetchCounterSeries,
   getRequestCounterSource,
   narrowCounterSource,
+  selectCounters,
   selectTotalSeries,
 } from '../counter-source.ts';
 import type { QueryProblem, RunQuery } from '../response.ts';
@@ -160,15 +161,14 @@ const listFailureLabels = (query: CounterOrLatencyQuery): readonly string[] => {
 /** Lists the values of the last route label, such as the path or the gRPC method, busiest first and without probes. */
 const listBusiestRoutes = async (
   runQuery: RunQuery,
-  { selector, histogramFunction }: CounterSource,
+  source: CounterSource,
   routeLabels: readonly string[],
   at: Ms,
   signal: AbortSignal,
 ): Promise<Result<readonly string[], QueryProblem>> => {
   const label = routeLabels.at(-1);
   if (label === undefined) return ok([]);
-  const counters = histogramFunction === undefined ? selector : `${histogramFunction}(${selector})`;
-  const query = `topk(${2 * MAX_NAMED_ROUTES}, sum by (${routeLabels.join(', ')}) (${counters}))`;
+  const query = `topk(${2 * MAX_NAMED_ROUTES}, sum by (${routeLabels.join(', ')}) (${selectCounters(source)}))`;
   const response = await runQuery(query, at, signal);
   if (!response.ok) return response;
   const routes = response.value.series

@@ -18,7 +18,7 @@ export interface TimeRange {
 
 export interface SubqueryStep {
   readonly stepMs: Ms;
-  /** The `offset` modifier that every selector needs, or an empty string. */
+  /** The `offset` modifier that every selector needs. */
   readonly offsetModifier: string;
 }
 
@@ -69,6 +69,16 @@ const PART_LABEL = 'canary_rollout_part';
 /** True for a result of the expressions, and false for the size of a scrape. */
 export const isExpressionResult = ({ labels }: LabelledSeries): boolean => labels[PART_LABEL] === undefined;
 
+/** True for the size of a target's scrapes, if the last has fewer series than the one before. */
+export const isLastScrapeSmaller = (series: LabelledSeries): boolean =>
+  !isExpressionResult(series) && (series.points.at(-1)?.[1] ?? 0) < (series.points.at(-2)?.[1] ?? 0);
+
+/**
+ * VictoriaMetrics overwrites the last 30 s of a subquery, unless it ends over a step in the future (`adjustLastPoints`
+ * in app/vmselect/prometheus/prometheus.go). This margin also allows for a runner whose clock is behind.
+ */
+const FUTURE_MARGIN_MS: Ms = 30_000;
+
 export const fetchAtScrapeTimes = async (
   runQuery: RunQuery,
   { buildExpressions, selector, timestampSelector, targetLabels, stepMs }: ScrapeSubquery,
@@ -77,16 +87,18 @@ export const fetchAtScrapeTimes = async (
 ): Promise<Result<SubqueryResult, QueryProblem>> => {
   // Steps fall on multiples of their length. The offset makes the last one read at `to`, so that all requests of a poll
   // end with the same scrape.
-  const end = Math.ceil(to / stepMs) * stepMs;
+  const end = (Math.ceil((to + FUTURE_MARGIN_MS) / stepMs) + 1) * stepMs;
   const offsetMs = Math.round(end - to);
-  const step = { stepMs, offsetModifier: offsetMs === 0 ? '' : ` offset ${offsetMs}ms` };
+  const step = { stepMs, offsetModifier: ` offset ${offsetMs}ms` };
   const byTarget = `by (${targetLabels.join(', ')})`;
   const parts = [
     withConstantLabel(`max ${byTarget} (timestamp(${timestampSelector}${step.offsetModifier}))`, PART_LABEL, 'time'),
     withConstantLabel(`count ${byTarget} (${selectSampleInStep(selector, step)})`, PART_LABEL, 'size'),
     ...buildExpressions(step),
   ];
-  const response = await runQuery(`(${parts.join(' or ')})[${Math.ceil(to - from)}ms:${stepMs}ms]`, end, signal);
+  // VictoriaMetrics counts its steps from the start of the range, so the range is a whole number of them.
+  const rangeMs = Math.ceil((to - from) / stepMs) * stepMs;
+  const response = await runQuery(`(${parts.join(' or ')})[${rangeMs}ms:${stepMs}ms]`, end, signal);
   if (!response.ok) return response;
 
   const seriesByPart = Map.groupBy(response.value.series, ({ labels }) => labels[PART_LABEL]);

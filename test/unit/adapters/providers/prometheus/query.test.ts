@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { createPrometheusQueryRunner } from '../../../../../src/adapters/providers/prometheus/query.ts';
+import { createPrometheusClient } from '../../../../../src/adapters/providers/prometheus/query.ts';
 import { createHttpClient } from '../../../../../src/adapters/system/http/http.ts';
 import type { PrometheusSpec } from '../../../../../src/base/model/providers-spec.ts';
 import type { Cluster } from '../../../../../src/base/ports/cluster.ts';
@@ -27,7 +27,7 @@ const startServerAndQueryRunner = async (
   const server = await startTestHttpServer((_request, response) => response.writeHead(status).end(body));
   cleanups.push(server.close);
   const address = { kind: 'url', url: `${server.origin}${urlSuffix}` } as const;
-  const runQuery = createPrometheusQueryRunner({
+  const { runQuery } = createPrometheusClient({
     spec: { address, headers: [], ca: null, ...spec },
     http: createHttpClient({ env: {} }),
     cluster: noProxy,
@@ -122,7 +122,7 @@ test.each([
   ['http://prometheus.istio-system:9090', 'service://istio-system/prometheus:9090'],
   ['https://mimir.mimir.svc.cluster.local/prometheus', 'service://mimir/https:mimir:443/prometheus'],
 ])('suggests a `service://` URL for an in-cluster host name: %s', async (url, serviceUrl) => {
-  const runQuery = createPrometheusQueryRunner({
+  const { runQuery } = createPrometheusClient({
     spec: { address: { kind: 'url', url }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'getaddrinfo ENOTFOUND prometheus' }) },
     cluster: noProxy,
@@ -134,7 +134,7 @@ test.each([
 });
 
 test('explains that an unreachable localhost is this machine itself', async () => {
-  const runQuery = createPrometheusQueryRunner({
+  const { runQuery } = createPrometheusClient({
     spec: { address: { kind: 'url', url: 'http://localhost:9090' }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'connect ECONNREFUSED 127.0.0.1:9090' }) },
     cluster: noProxy,
@@ -147,7 +147,7 @@ test('explains that an unreachable localhost is this machine itself', async () =
 
 test('passes the headers and the https scheme to the Service proxy', async () => {
   const calls: unknown[] = [];
-  const runQuery = createPrometheusQueryRunner({
+  const { runQuery } = createPrometheusClient({
     spec: {
       address: {
         kind: 'service',

@@ -5,7 +5,6 @@ import { createReplicaMatcher } from '../../../../../src/adapters/providers/prom
 import { POD } from '../../../../../src/base/kube/objects.ts';
 import { createListRef } from '../../../../../src/base/kube/refs.ts';
 import type { BoundQuery, Series } from '../../../../../src/base/model/sample.ts';
-import type { LabelledSeries } from '../../../../../src/base/promql/selectors.ts';
 import { ok, problem } from '../../../../../src/base/util/units.ts';
 import {
   type Cursors,
@@ -144,7 +143,7 @@ describe('counters whose timestamps differ from those of the requests', () => {
     const { fetchFromSameReplica } = createReplicaMatcher();
     const attempts = polls.map(() => 0);
     for (const [index, respond] of polls.entries())
-      await fetchFromSameReplica('errors', respondAt(1_000), null, () => {
+      await fetchFromSameReplica('errors', respondAt(1_000), () => {
         attempts[index] = (attempts[index] ?? 0) + 1;
         return respond(attempts[index]);
       });
@@ -161,40 +160,6 @@ describe('counters whose timestamps differ from those of the requests', () => {
 
     expect(await countAttempts(timeOut, timeOut)).toEqual([3, 1]);
   });
-});
-
-describe('failures that are some of the requests', () => {
-  const succeeded = { labels: { __name__: 'requests_total', pod: 'a-1', code: '200' }, points: [[1_000, 3]] } as const;
-  const failed = { labels: { ...succeeded.labels, code: '500' }, points: [[1_000, 9]] } as const;
-  const respondWith = async (...series: LabelledSeries[]): Promise<PrometheusQueryResult> =>
-    ok({ type: 'matrix', series });
-  const fetchFailures = (counters: string | null, response: LabelledSeries[]) =>
-    createReplicaMatcher().fetchFromSameReplica(
-      'errors',
-      respondWith(succeeded, failed),
-      counters === null ? null : { requests: 'requests_total{code!="429"}', counters },
-      () => respondWith(...response),
-    );
-
-  test('are not taken from the requests if those lack some of them', async () => {
-    const response = ['500', '429'].map(
-      (code): LabelledSeries => ({ labels: { ...failed.labels, code }, points: [[500, 2]] }),
-    );
-
-    expect(await fetchFailures('requests_total{code=~"5..|429"}', response)).toEqual(await respondWith(...response));
-  });
-
-  test.each<[string, LabelledSeries[]]>([
-    ['has not scraped them yet', []],
-    ['has scraped them at another time', [{ ...failed, points: [[500, 2]] }]],
-  ])('are taken from the requests if the other replica always answers, and %s', async (_, response) =>
-    expect(await fetchFailures('requests_total{code=~"5.."}', response)).toEqual(await respondWith(failed)),
-  );
-
-  test.each([null, 'failures_total', 'requests_total{code="503"}'])(
-    'stay empty with the selector %s',
-    async (selector) => expect(await fetchFailures(selector, [])).toEqual(await respondWith()),
-  );
 });
 
 describe.each<ReplicaOptions['mode']>(['in-turn', 'at-random', 'labelled'])('two Prometheus replicas (%s)', (mode) => {
