@@ -51,6 +51,7 @@ declare -A PIN=(
   [skipper]=0.22.104
   [proxies]=debian # the host's Debian release decides, because mirrors keep no older versions
   [stores]=2.19.1  # OpenSearch version; the other metrics providers come from Debian
+  [victoriametrics]=debian
   [prometheus3]=0.311.3 # the Go module of Prometheus 3.11.3; Debian and conda-forge have only 2.x
   [histograms]=1.23.2   # client_golang
   [flagger]=1.44.0
@@ -335,6 +336,13 @@ build_proxies() {
   install_packages --reinstall --download-only -o "Dir::Cache::archives=$PWD" nginx haproxy
   rm -rf "$BIN/proxies"
   for package in *.deb; do dpkg-deb -x "$package" "$BIN/proxies"; done
+}
+
+build_victoriametrics() {
+  mkdir -p partial
+  install_packages --reinstall --download-only -o "Dir::Cache::archives=$PWD" victoria-metrics
+  dpkg-deb -x victoria-metrics_*.deb unpacked
+  install unpacked/usr/bin/victoria-metrics "$BIN/victoria-metrics"
 }
 
 build_stores() {

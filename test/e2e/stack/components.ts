@@ -120,10 +120,17 @@ const buildPrometheusConfig = (folders: StackFolders, scrapeInterval: string): o
   ],
 });
 
-export const startPrometheus = (processes: ProcessSupervisor, folders: StackFolders, scrapeInterval: string): void => {
+export const startPrometheus = (
+  processes: ProcessSupervisor,
+  folders: StackFolders,
+  scrapeInterval: string,
+  remoteWriteUrl?: string,
+): void => {
   const { run, data } = folders;
   createTargetsFolder(folders);
-  fs.writeFileSync(join(run, 'prometheus.yml'), JSON.stringify(buildPrometheusConfig(folders, scrapeInterval)));
+  const remoteWrite = remoteWriteUrl === undefined ? [] : [{ url: remoteWriteUrl }];
+  const config = { ...buildPrometheusConfig(folders, scrapeInterval), remote_write: remoteWrite };
+  fs.writeFileSync(join(run, 'prometheus.yml'), JSON.stringify(config));
   processes.start('prometheus', 'prometheus', [
     `--config.file=${join(run, 'prometheus.yml')}`,
     `--storage.tsdb.path=${join(data, 'prometheus')}`,

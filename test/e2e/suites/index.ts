@@ -32,6 +32,7 @@ import { prometheusSuite } from './prometheus.ts';
 import { proxiesSuite } from './proxies/index.ts';
 import { raceSuite } from './race.ts';
 import { receiversSuite } from './receivers.ts';
+import { remoteWriteSuite } from './remote-write.ts';
 import { replicasSuite } from './replicas.ts';
 import { rightsSuite } from './rights.ts';
 import { routersSuite } from './routers/index.ts';
@@ -91,6 +92,7 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   blueGreenSuite,
   controllersSuite,
   storesSuite,
+  remoteWriteSuite,
   examplesSuite,
   manifestsSuite,
   wholeReleaseSuite,

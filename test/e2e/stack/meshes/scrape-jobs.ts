@@ -9,7 +9,9 @@ const getTargetsFolder = ({ run }: StackFolders): string => join(run, 'targets')
 const getTargetsFile = (folders: StackFolders, job: MeshJob): string => join(getTargetsFolder(folders), `${job}.json`);
 
 /** The targets folder must be created before Prometheus starts, because Prometheus watches only folders that exist. */
-export const createTargetsFolder = (folders: StackFolders): void => fs.mkdirSync(getTargetsFolder(folders));
+export const createTargetsFolder = (folders: StackFolders): void => {
+  fs.mkdirSync(getTargetsFolder(folders), { recursive: true });
+};
 
 /** Makes Prometheus scrape the proxy that serves its metrics on this port, with these target labels. */
 export const setScrapeTarget = (
