@@ -2,7 +2,7 @@
 
 import { downgradeAllowedErrors } from '../../base/findings/allow.ts';
 import type { Finding, ReportFinding } from '../../base/findings/finding.ts';
-import { collectFindings, createFinding, hasErrors } from '../../base/findings/finding.ts';
+import { collectFindings, createFinding, hasErrors, reportTo } from '../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../base/findings/metric-allowances.ts';
 import { formatMetricLocation, getMetricEntryName } from '../../base/model/metric-label.ts';
 import type { MetricSpec } from '../../base/model/metric-spec.ts';
@@ -47,10 +47,11 @@ export const checkListedMetrics = async (reader: StableReader): Promise<ListedMe
   if (spec.metrics.length === 0) return NOTHING_LISTED;
   const { allow } = spec.clusterOptions;
 
-  const lookUpSeries = createSeriesLookupBySelector(provider, bind, input);
+  const searchErrors: Finding[] = [];
+  const lookUpSeries = createSeriesLookupBySelector(provider, bind, input, reportTo(searchErrors));
   const resolution = await resolvePresets(spec.metrics, presets, target, createMetricProbe(reader), lookUpSeries);
   if (hasErrors(downgradeAllowedErrors(resolution.findings, allow)))
-    return { ...NOTHING_LISTED, findings: resolution.findings };
+    return { ...NOTHING_LISTED, findings: [...searchErrors.slice(0, 1), ...resolution.findings] };
 
   const identity = {
     target,
