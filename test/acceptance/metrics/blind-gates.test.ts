@@ -77,11 +77,11 @@ describe('a gate that provably cannot fail, and is not recognised', () => {
     ['as a dry run', { 'dry-run': true }, {}],
     ['with `mode: dry-run`', {}, { mode: 'dry-run' }],
     ['with `allow`', {}, { allow: 'query-selects-by-app-name' }],
-  ])('passes %s, without a value for the canary or an analysis', async (_, keys, inputs) => {
-    const { status, analysed, steps } = await release({ ...STABLE_ERRORS, ...keys }, {}, inputs);
+  ])('passes %s, without a value for the canary', async (_, keys, inputs) => {
+    const { status, steps } = await release({ ...STABLE_ERRORS, ...keys }, {}, inputs);
 
-    expect([status, analysed]).toEqual(['promoted', 'false']);
-    expect(steps[0]?.metrics).toMatchObject([{ canary: null }]);
+    expect(status).toBe('promoted');
+    expect(steps[0]?.metrics[0]).toMatchObject({ name: 'my gate', canary: null });
   });
 
   test('does not block `command: rollback`', () =>
@@ -165,7 +165,8 @@ describe('a gate on a shared value', () => {
   test("is not one if the router has series for the canary's Service that the query leaves out", async () => {
     const result = await release(ROUTER_ERRORS('shop-checkout-http-80@.*'), { routerExporter: 'traefik' });
 
-    expect(result).toMatchObject({ analysed: 'false', notAnalysedCause: 'blind-metrics' });
+    expect(result.headline).toContain('my gate');
+    expect(result.steps.at(-1)?.metrics[0]).toMatchObject({ name: 'my gate', canary: null });
   });
 
   test('is kept by `migrate`, and stops a version that resets connections', async () => {
