@@ -38,7 +38,10 @@ const listOwnSeries = ({ seconds, userRequests, probes }: PodActivity, fault: Fa
   };
   // A pod uses 10 millicores while it is idle.
   add('container_cpu_usage_seconds_total', 0.01 * seconds + (fault === 'cpu' ? 0.03 : 0.01) * (userRequests + probes));
+  add('container_memory_working_set_bytes', fault === 'memory' ? 300e6 : 100e6, { container: 'app' });
   add('queue_oldest_message_seconds', (fault === 'queue' ? 120 : 5) + 0.5 * Math.sin(seconds));
+  add('kafka_consumergroup_lag', fault === 'queue' ? 50_000 : 100, { consumergroup: 'orders' });
+  add('ALERTS', Number(fault === 'queue' && userRequests > 0), { alertstate: 'firing', severity: 'critical' });
   const failed = Math.floor(userRequests * getFailedOutcomeShare(fault));
   add('checkouts_total', userRequests - failed, { result: 'paid' });
   add('checkouts_total', failed, { result: 'declined' });

@@ -5,7 +5,7 @@ import type { Sandbox } from '../../sandbox/index.ts';
 import type { StepInputs } from '../harness/shop.ts';
 
 /** The one thing that a bad version breaks. `app.ts` and `sources.ts` say by how much. */
-export type Fault = 'errors' | 'latency' | 'hangs' | 'cpu' | 'queue' | 'outcomes' | 'conversion' | 'logs';
+export type Fault = 'errors' | 'latency' | 'hangs' | 'cpu' | 'memory' | 'queue' | 'outcomes' | 'conversion' | 'logs';
 
 export interface Row {
   readonly name: string;
@@ -29,7 +29,8 @@ const FAULTS_BY_SERIES: readonly (readonly [RegExp, readonly Fault[]])[] = [
   [/^(auto|http|istio|nginx|traefik)$/, ['errors', 'latency']],
   [/^logs$/, ['logs']],
   [/container_cpu_usage_seconds_total/, ['cpu']],
-  [/queue_oldest_message_seconds|\$\.queues/, ['queue']],
+  [/container_memory_working_set_bytes/, ['memory']],
+  [/ALERTS|kafka_consumergroup_lag|queue_oldest_message_seconds|\$\.queues/, ['queue']],
   [/checkouts_total|jobs_total|payment failed/, ['outcomes']],
   [/orders_total/, ['conversion']],
   [/RequestCount - /, ['hangs']],
