@@ -4,6 +4,7 @@ import type { RecordedRequest } from '../../audit/record.ts';
 import type { ExposedSample } from '../counters.ts';
 import { appendSample, type SeriesStore } from '../prometheus/samples.ts';
 import { createNamedRandomStreams } from '../random.ts';
+import { formatAccessLog } from './access-log.ts';
 import {
   countRequestInPod,
   countRequestInRouter,
@@ -49,6 +50,7 @@ export interface Platform {
   restart(pod: string): void;
   /** Receives every request that a pod gets. */
   onRequest?(request: RecordedRequest): void;
+  writeLog?(pod: string, at: number, line: string): void;
   /** The time series database that stores the scrapes. */
   readonly samples: SeriesStore;
   /** A second Prometheus replica, whose scrapes follow the first's by `skewMs`. */
@@ -105,7 +107,8 @@ interface AppState {
   readonly router: ScrapeTarget;
   readonly routerPhase: number;
   readonly totals: { users: number; onNew: number; harmed: number };
-  inFlight: { readonly at: number; readonly finish: () => void }[];
+  inFlight: { readonly at: number; readonly finish: (at: number) => void }[];
+  loggedRequests: number;
   ticks: number;
   createdPods: number;
   newPods: number;
@@ -130,6 +133,16 @@ const syncPods = (state: AppState, now: number): void => {
       probes: 0,
     };
     pod.isReady = isReady;
+    // The probe that makes a pod ready is in its log. A pod also logs its start, whatever its access log.
+    if (!state.pods.has(name) && state.scenario.accessLog) state.platform.writeLog?.(name, now, 'listening on :8080');
+    if (isReady && pod.readyAt === null && state.scenario.countsProbes !== false)
+      logResponse(
+        state,
+        pod,
+        { route: state.scenario.probePath ?? '/healthz', code: 200, ms: 1 },
+        'kube-probe/1.36',
+        now,
+      );
     if (isReady) pod.readyAt ??= now;
     state.pods.set(name, pod);
   }
@@ -202,18 +215,28 @@ const drawHealthyResponse = (state: AppState, pod: Pod, visitor: Visitor | null)
 const pickWorker = ({ random }: AppState, { target, otherWorkers }: Pod): ScrapeTarget =>
   otherWorkers[Math.floor(random.workers() * (otherWorkers.length + 1))] ?? target;
 
+const logResponse = (state: AppState, pod: Pod, response: Response, userAgent: string, at: number): void => {
+  const { accessLog, newAccessLog } = state.scenario;
+  const format = (pod.isNew && newAccessLog) || accessLog;
+  if (format === undefined || response.code <= STATUS_HANGS) return;
+  state.loggedRequests += 1;
+  for (const line of formatAccessLog(format, { ...response, userAgent, id: state.loggedRequests }))
+    state.platform.writeLog?.(pod.name, at, line);
+};
+
 const recordResponse = (state: AppState, { pod, service }: Destination, response: Response, now: number): void => {
   const finalResponse = response.code === STATUS_HANGS ? { ...response, ms: CLIENT_TIMEOUT_MS } : response;
   const { code, ms } = finalResponse;
   state.platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms });
-  const finish = (): void => {
+  const finish = (at: number): void => {
+    logResponse(state, pod, finalResponse, 'Mozilla/5.0 (X11; Linux x86_64)', at);
     const isNewConnection = state.random.workers() < NEW_CONNECTION_SHARE;
     const target = isNewConnection ? pickWorker(state, pod) : pod.target;
     countRequestInPod(state.scenario, { name: pod.name, isNew: pod.isNew, target }, finalResponse);
     if (state.scenario.hasIstioSidecar) observeLatencyInSidecar(pod, finalResponse);
     countRequestInRouter(state.scenario, state.router, service, finalResponse);
   };
-  if (finalResponse.ms < TICK_MS) finish();
+  if (finalResponse.ms < TICK_MS) finish(now);
   else state.inFlight.push({ at: now + finalResponse.ms, finish });
 };
 
@@ -300,6 +323,7 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
   if (listensAt === null || now < listensAt) return;
   const countRequest = (route: string, code: number, ms: number): void => {
     if (!countsProbes) return;
+    logResponse(state, pod, { route, code, ms }, route === probePath ? 'kube-probe/1.36' : 'Prometheus/3.5.0', now);
     pod.probes += 1;
     countRequestInPod(scenario, { ...pod, target: pickWorker(state, pod) }, { route, code, ms });
     platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms, isSynthetic: true });
@@ -350,7 +374,7 @@ const scrapeBySecondReplica = ({ platform, pods, router, routerPhase }: AppState
 const runAppTick = (state: AppState, now: number): void => {
   state.ticks += 1;
   syncPods(state, now);
-  for (const { at, finish } of state.inFlight) if (at <= now) finish();
+  for (const { at, finish } of state.inFlight) if (at <= now) finish(now);
   state.inFlight = state.inFlight.filter(({ at }) => at > now);
   const backends = state.platform.backends();
   serveUsers(state, backends, now);
@@ -374,7 +398,7 @@ export const createApp = (scenario: Scenario, platform: Platform, seed: number):
     visitor: sessions === undefined ? () => null : createVisitorPicker(sessions, rps, streams('sessions')),
     ...{ scenario, platform, random, pods: new Map(), router: createScrapeTarget(), routerPhase: random.phases() },
     ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], ticks: 0, firstOnNewAt: null },
-    ...{ createdPods: 0, newPods: 0 },
+    ...{ createdPods: 0, newPods: 0, loggedRequests: 0 },
   };
   return {
     tick: (now) => runAppTick(state, now),

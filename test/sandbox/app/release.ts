@@ -6,6 +6,7 @@ import { parseAllDocuments } from 'yaml';
 import { AUDIT_CHECKS, type SkippedChecks } from '../../audit/index.ts';
 import type { RbacRule } from '../cluster/access.ts';
 import { isSandboxPodReady } from '../cluster/kubelet.ts';
+import { appendLogLine, restartContainerLog } from '../cluster/logs.ts';
 import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
 import { runAndStopSandbox, type Sandbox, type SandboxOptions, startSandbox } from '../index.ts';
 import { createRandomStream } from '../random.ts';
@@ -112,7 +113,11 @@ const createPlatform = (
           pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => getPodsByUid().get(uid)?.name ?? []),
         }),
       ),
-    restart: (pod) => sandbox.restart('shop', pod, 'OOMKilled'),
+    restart: (pod) => {
+      restartContainerLog(cluster.podLogs, pod);
+      sandbox.restart('shop', pod, 'OOMKilled');
+    },
+    writeLog: (pod, at, line) => appendLogLine(cluster.podLogs, pod, at, line),
     onRequest: (request) => sandbox.recorder.requests.push(request),
     samples: sandbox.prometheus.samples,
     secondReplica: sandbox.prometheus.replicas[1],

@@ -1,6 +1,7 @@
 import type { RbacRule } from '../cluster/access.ts';
 import type { ExposedSample } from '../counters.ts';
 import type { PrometheusOptions } from '../prometheus/index.ts';
+import type { AccessLogFormat } from './access-log.ts';
 import type { Sessions } from './sessions.ts';
 
 export interface Route {
@@ -159,6 +160,10 @@ export interface Scenario {
   readonly newNames?: boolean;
   /** Pods of the new version are OOM-killed after this many seconds. */
   readonly oomSeconds?: number;
+  /** Makes the pods log each response, including those to probes. A request that hangs or is dropped is not logged. */
+  readonly accessLog?: AccessLogFormat;
+  /** The new version's `accessLog`, if it differs. */
+  readonly newAccessLog?: AccessLogFormat;
   /** True if the new version logs errors. */
   readonly logsErrors?: boolean;
   /** Set for a service's second release: what was different during its first, promoted release. */

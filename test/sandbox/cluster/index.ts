@@ -51,6 +51,8 @@ export interface SandboxCluster {
   readonly aggregatedApis: ApiServerState['aggregatedApis'];
   /** The HTTP endpoints that pods serve through the API server's proxy. */
   readonly podPages: PodHttpHandler[];
+  /** The logs that pods write over time, by the pod's name. */
+  readonly podLogs: ApiServerState['podLogs'];
   readonly dataPlane: DataPlane;
   /** Knative's activator, which receives the requests for a revision that has no pods. */
   readonly activator: KnativeActivator;
@@ -164,6 +166,7 @@ const createApiServerState = (context: ClusterContext): ApiServerState => ({
   unserved: new Set(RARE_KINDS),
   proxied: new Map(),
   podPages: [],
+  podLogs: new Map(),
   aggregatedApis: new Map(),
 });
 
@@ -207,7 +210,7 @@ export const startCluster = async (
   const access = createObjectAccess(context, state.unserved);
   const namespaces = ['default', 'monitoring', ...(options.namespaces ?? ['shop'])];
   access.apply([...buildInitialObjects(namespaces), buildGateway(options.namespace ?? 'shop', namespaces)]);
-  const { calls, faults, unserved, proxied, podPages, aggregatedApis } = state;
+  const { calls, faults, unserved, proxied, podPages, podLogs, aggregatedApis } = state;
   const shared = {
     url,
     adminToken,
@@ -220,6 +223,7 @@ export const startCluster = async (
     goneImages,
     proxied,
     podPages,
+    podLogs,
     aggregatedApis,
     dataPlane,
     activator,

@@ -17,6 +17,43 @@ const ERROR_LOG_LINES = [4711, 4712].map((order) =>
 
 type TimedLine = readonly [at: number, text: string];
 
+/** The log that a pod's first container writes over time. */
+export interface ContainerLog {
+  lines: TimedLine[];
+  bytes: number;
+  /** The log from before the last restart. */
+  previous?: readonly TimedLine[];
+}
+
+/** The kubelet's default `containerLogMaxSize`. A read never returns the lines of a rotated file. */
+const MAX_LOG_FILE_BYTES = 10 * 1024 * 1024;
+
+export const appendLogLine = (logs: Map<string, ContainerLog>, pod: string, at: number, text: string): void => {
+  const log = logs.get(pod) ?? { lines: [], bytes: 0 };
+  if (log.bytes > MAX_LOG_FILE_BYTES) Object.assign(log, { lines: [], bytes: 0 });
+  log.lines.push([at, text]);
+  log.bytes += text.length;
+  logs.set(pod, log);
+};
+
+export const restartContainerLog = (logs: Map<string, ContainerLog>, pod: string): void => {
+  const previous = logs.get(pod)?.lines;
+  if (previous !== undefined) logs.set(pod, { lines: [], bytes: 0, previous });
+};
+
+/** Applies the limits in the kubelet's order (k8s.io/cri-client 0.36.1, `ReadLogs` in pkg/logs/logs.go). */
+export const formatKubeletLog = (lines: readonly TimedLine[], query: URLSearchParams, now: number): string => {
+  const getLimit = (name: string): number => Number(query.get(name) ?? Number.POSITIVE_INFINITY);
+  const since = now - 1_000 * getLimit('sinceSeconds');
+  const hasTimestamps = query.get('timestamps') === 'true';
+  const text = lines
+    .slice(Math.max(0, lines.length - getLimit('tailLines')))
+    .filter(([at]) => at >= since)
+    .map(([at, line]) => `${hasTimestamps ? `${new Date(at).toISOString().replace('Z', '000000Z')} ` : ''}${line}\n`)
+    .join('');
+  return Buffer.from(text).subarray(0, getLimit('limitBytes')).toString();
+};
+
 const JOB_MS = 50;
 
 /**
@@ -55,9 +92,10 @@ const buildContainerLog = (pod: KubeObject, container: string, image: string, pr
 
 /**
  * Returns a container's log. The annotation `sandbox/logs-CONTAINER` or `sandbox/logs` sets it, and otherwise it
- * depends on the image tag. With the annotation `sandbox/logs-jobs`, it is a worker's log that grows over time.
+ * depends on the image tag. With the annotation `sandbox/logs-jobs`, it is a worker's log that grows over time. A `written`
+ * log replaces all of these.
  */
-export const readSandboxPodLog = (pod: KubeObject, query: URLSearchParams): string => {
+export const readSandboxPodLog = (pod: KubeObject, query: URLSearchParams, written?: ContainerLog): string => {
   const { containers } = viewSpec<PodTemplate['spec']>(pod);
   const requestedContainer = query.get('container');
   const names = containers.map(({ name }) => name);
@@ -73,16 +111,14 @@ export const readSandboxPodLog = (pod: KubeObject, query: URLSearchParams): stri
     throw buildBadRequestError(
       `container "${container.name}" in pod "${name}" is waiting to start: trying and failing to pull image`,
     );
+  const writtenLines = query.get('previous') === 'true' ? written?.previous : written?.lines;
+  if (writtenLines !== undefined && container === containers[0])
+    return formatKubeletLog(writtenLines, query, Date.now());
   const lines =
     pod.metadata.annotations?.['sandbox/logs-jobs'] === undefined
       ? buildContainerLog(pod, container.name, container.image, query.get('previous') === 'true')
           .split('\n')
           .map((text): TimedLine => [Date.now(), text])
       : buildWorkerLog(pod, container.image, query);
-  const formatLine = ([at, text]: TimedLine): string =>
-    query.get('timestamps') === 'true'
-      ? `${new Date(at).toISOString().replace('Z', '000000Z')} ${text}\n`
-      : `${text}\n`;
-  const tail = query.get('tailLines');
-  return (tail === null ? lines : lines.slice(-Number(tail))).map(formatLine).join('');
+  return formatKubeletLog(lines, query, Date.now());
 };

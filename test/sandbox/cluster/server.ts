@@ -14,7 +14,7 @@ import {
   handlePatch,
   handleUpdate,
 } from './handlers.ts';
-import { readSandboxPodLog } from './logs.ts';
+import { type ContainerLog, readSandboxPodLog } from './logs.ts';
 import type { Json, JsonObject } from './objects.ts';
 import { isObject } from './objects.ts';
 import { handleProxyRequest, type ProxyState } from './proxy.ts';
@@ -47,6 +47,7 @@ export interface ClusterFault {
 }
 
 export interface ApiServerState extends ProxyState {
+  readonly podLogs: Map<string, ContainerLog>;
   readonly store: ObjectStore;
   readonly tokens: Map<string, Identity>;
   readonly calls: AuditEntry[];
@@ -147,7 +148,11 @@ const serveResource = (
     return sendText(
       response,
       200,
-      readSandboxPodLog(getStoredObject(store, resource, target.namespace, target.name), target.query),
+      readSandboxPodLog(
+        getStoredObject(store, resource, target.namespace, target.name),
+        target.query,
+        state.podLogs.get(target.name),
+      ),
     );
   if (target.verb === 'watch') return serveWatch(store, resource, target, response, state.watches);
   if (target.verb === 'list') return sendResponse(handleList(store, resource, target));
