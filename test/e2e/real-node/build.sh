@@ -150,6 +150,22 @@ step_fastapi() { python_app fastapi; }
 
 step_django() { python_app django; }
 
+step_flask() { python_app flask; }
+
+step_php() {
+  unpack package apache2-bin libapache2-mod-php8.2 libapr1 libaprutil1 libargon2-1 libsodium23 libxml2 libicu72 tzdata
+  install -D package/usr/sbin/apache2 usr/local/bin/apache2
+  install -D -t usr/lib/apache2/modules package/usr/lib/apache2/modules/{libphp8.2,mod_{mpm_prefork,authz_core,dir}}.so
+  cp -a "package/usr/lib/$(uname -m)-linux-gnu" usr/lib/
+  install -D -m 644 package/usr/share/zoneinfo/Etc/UTC usr/share/zoneinfo/UTC
+  rm -r package
+  cp -r "$HERE/apps/php" app
+  mkdir etc
+  printf '%s\n' root:x:0:0::/:/bin/sh nobody:x:65534:65534::/:/bin/false >etc/passwd
+  printf '%s\n' root:x:0: nogroup:x:65534: >etc/group
+  layer php
+}
+
 step_redis-worker() { python_app redis-worker; }
 
 step_redis() {
@@ -209,7 +225,7 @@ stamp_of() {
       helm) echo "$HELM3 $HELM4" ;;
       prometheus) echo "$PROMETHEUS" ;;
       podinfo) echo "$PODINFO" ;;
-      fastapi | django | redis-worker) declare -f python_app && echo "$PYTHON" ;;
+      fastapi | django | flask | redis-worker) declare -f python_app && echo "$PYTHON" ;;
       nodejs) node --version ;;
       kubectl) cat "$BIN/.stamps/kubernetes" ;;
       traefik) cat "$BIN/.stamps/traefik" ;;
@@ -219,7 +235,7 @@ stamp_of() {
 }
 
 (($#)) || set -- runtime helm buildah base kubectl traefik prometheus nodejs client express otel fastapi django spring podinfo \
-  grpc redis redis-worker caddy
+  grpc redis redis-worker caddy flask php
 "$HERE/../stack/build.sh" runnernode kubernetes gatewayapi traefik traefikcrds
 [[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd
 mkdir -p "$CACHE"/{bin,layers,stamps}

@@ -14,6 +14,7 @@ import { BLIND_METRICS_CASES } from './blind-metrics.ts';
 import { BUSY_CASES } from './busy.ts';
 import { CLI_CASES } from './cli.ts';
 import { renderManifestFile } from './cluster.ts';
+import { DEFAULT_SOURCE_CASES } from './default-sources.ts';
 import { GROUP_CASE } from './group.ts';
 import { HANDOVER_CASES } from './handover.ts';
 import { HELM_EXAMPLE_CASE } from './helm-example.ts';
@@ -253,6 +254,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   },
   { name: 'watchdog-rbac', title: "the watchdog's Role is missing", app: 'express', play: runMissingWatchdogRoleCase },
   { name: 'no-probe', title: 'no readiness probe', app: 'fastapi', hasProbe: false, play: runNoReadinessProbeCase },
+  ...DEFAULT_SOURCE_CASES,
   ...IN_CLUSTER_CASES,
   ...STICKY_CASES,
   PODINFO_CASE,

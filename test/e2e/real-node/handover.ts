@@ -41,8 +41,11 @@ const deployApp = async (namespace: string, image: string): Promise<void> => {
     replicas: 2,
     workers: 1,
     cpu: '2',
-    metricsPath: '/metrics',
-    metricsPort: 8080,
+    annotations: JSON.stringify({
+      'prometheus.io/scrape': 'true',
+      'prometheus.io/port': '8080',
+      'prometheus.io/path': '/metrics',
+    }),
     probe,
   };
   await runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], renderManifestFile('app.yaml', values));

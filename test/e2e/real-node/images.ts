@@ -66,6 +66,16 @@ const IMAGES = {
     command: ['python3', '-m', 'gunicorn', '--bind', '0.0.0.0:8080', 'shop'],
     tags: ['v1', 'v2', 'fail-pay'],
   },
+  flask: {
+    layers: ['flask'],
+    command: ['python3', '-m', 'gunicorn', '--bind', '0.0.0.0:8080', 'shop:app'],
+    tags: ['v1', 'v2', 'fail-pay', 'hang-pay'],
+  },
+  php: {
+    layers: ['php'],
+    command: ['apache2', '-f', '/app/httpd.conf', '-DFOREGROUND'],
+    tags: ['v1', 'v2', 'fail-pay', 'hang'],
+  },
   spring: { layers: ['spring'], command: ['/opt/java/bin/java', '-jar', 'app.jar'], tags: ['v1', 'v2'] },
   invoices: {
     layers: ['spring'],

@@ -11,7 +11,8 @@ import { PLATFORM_NAMESPACE, pollUntilTrue, renderManifestFile, runClusterKubect
 import type { ImageName, PushedImages } from './images.ts';
 
 interface AppEndpoints {
-  readonly metricsPath: string;
+  /** Null if the app has no metrics. */
+  readonly metricsPath: string | null;
   /** The default is the app's own port. */
   readonly metricsPort?: number;
   readonly probePath: string;
@@ -22,8 +23,10 @@ const APPS: Readonly<Partial<Record<ImageName, AppEndpoints>>> = {
   django: { metricsPath: '/metrics', probePath: '/healthz' },
   express: { metricsPath: '/metrics', probePath: '/healthz' },
   fastapi: { metricsPath: '/metrics', probePath: '/healthz' },
+  flask: { metricsPath: '/metrics', probePath: '/healthz' },
   invoices: { metricsPath: '/actuator/prometheus', probePath: '/actuator/health' },
   otel: { metricsPath: '/metrics', metricsPort: 9464, probePath: '/healthz' },
+  php: { metricsPath: null, probePath: '/healthz' },
   podinfo: { metricsPath: '/metrics', probePath: '/readyz' },
   spring: { metricsPath: '/actuator/prometheus', probePath: '/actuator/health' },
 };
@@ -33,7 +36,7 @@ export interface RealNodeSetup {
   /** The image tag that is deployed first. The default is `v1`. */
   readonly stableTag?: string;
   readonly replicas?: number;
-  /** The number of uvicorn worker processes. */
+  /** The number of uvicorn or gunicorn worker processes. */
   readonly workers?: number;
   readonly cpuLimit?: string;
   readonly hasProbe?: boolean;
@@ -136,7 +139,13 @@ const deployApp = async (images: PushedImages, namespace: string, setup: RealNod
   const { metricsPath, metricsPort = 8080, probePath } = endpoints;
   const probe = hasProbe ? JSON.stringify(setup.probe ?? { httpGet: { path: probePath, port: 'http' } }) : 'null';
   const image = images.byTag(app, setup.stableTag ?? 'v1');
-  const values = { namespace, image, replicas, workers, cpu: cpuLimit, metricsPath, metricsPort, probe };
+  const scrape = {
+    'prometheus.io/scrape': 'true',
+    'prometheus.io/port': `${metricsPort}`,
+    'prometheus.io/path': metricsPath,
+  };
+  const annotations = JSON.stringify(metricsPath === null ? {} : scrape);
+  const values = { namespace, image, replicas, workers, cpu: cpuLimit, annotations, probe };
   await runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], renderManifestFile('app.yaml', values));
   await runClusterKubectl(['-n', namespace, 'rollout', 'status', 'deployment/checkout', '--timeout=5m']);
 };

@@ -8,7 +8,7 @@ spec:
   template:
     metadata:
       labels: { app: checkout }
-      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "${metricsPort}", prometheus.io/path: "${metricsPath}" }
+      annotations: ${annotations}
     spec:
       containers:
         - name: app
