@@ -20,6 +20,7 @@ import { planLoadTest } from './checks/load.ts';
 import { planSmokeTests } from './checks/smoke.ts';
 import type { PreflightContext } from './context.ts';
 import { addDryRunCanaryPodToCache, DRY_RUN_TOKEN } from './dry-run.ts';
+import { withAddedLogComparison } from './metrics/logs.ts';
 import { type MetricsCheckResult, validateMetrics } from './metrics/validate-metrics.ts';
 import { canUseSticky } from './routes/sticky.ts';
 import { resolveWeightGranularity } from './routes/weight-granularity.ts';
@@ -55,8 +56,9 @@ export const planRollout = async (
   const planResult = buildPlanFromCache(input, target, { ...router, capabilities }, cache, metrics);
   if (planResult.ok) findings.push(...planResult.value.findings);
   else findings.push(planResult.problem);
+  const plan = planResult.ok ? await withAddedLogComparison(input, planResult.value.plan, cache) : null;
   return {
-    plan: planResult.ok ? await withConfigChanges(input, planResult.value.plan, cache) : null,
+    plan: plan && (await withConfigChanges(input, plan, cache)),
     findings,
     metrics,
     cacheWithSamplePod,

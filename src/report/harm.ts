@@ -158,6 +158,10 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
   const failedMetric = findMetric(rollout, rollout.reason?.metric).state;
   const harms = rollout.analysis.metrics
     .filter(({ name }) => specs.some((spec) => spec.name === name))
+    // A canary without a readable access log has an unknown number of requests.
+    .filter(
+      ({ name, scrapedUntil }) => scrapedUntil !== undefined || findMetric(rollout, name).spec?.source !== 'access-log',
+    )
     .map((metric): CanaryHarm => {
       const unansweredRequests = wereHangsCounted(rollout)
         ? null

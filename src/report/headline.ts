@@ -1,5 +1,6 @@
 import { hasConfigPosition } from '../base/findings/position.ts';
 import { listMembers } from '../base/model/group.ts';
+import { hasLogsPreset } from '../base/model/logs.ts';
 import { findLostAccess } from '../base/model/lost-access.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
@@ -185,7 +186,7 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
 const describeCanaryHealth = (rollout: Rollout): string => {
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
   if (rollout.checks.load?.answeredAt != null && metrics.every(isMetricUnanalysed)) return 'healthy under load so far';
-  if (rollout.plan.metrics.length === 0 && !rollout.plan.analysis.logs) return 'its pods are ready';
+  if (rollout.plan.metrics.length === 0 && !hasLogsPreset(rollout.plan.analysis)) return 'its pods are ready';
   return metrics.every(isMetricUnanalysed) ? 'waiting for metrics' : 'healthy so far';
 };
 

@@ -21,8 +21,20 @@ export const buildPodDiagnosticsSections = (
   canShowLogs: boolean,
 ): readonly (ReportSection | null)[] => [
   buildLogErrorsSection(rollout, diagnostics, canShowLogs),
+  buildRouteNamesSection(diagnostics, canShowLogs),
   buildPodHealthSection(rollout),
 ];
+
+const buildRouteNamesSection = (
+  diagnostics: PodDiagnostics | undefined,
+  canShowLogs: boolean,
+): ReportSection | null => {
+  if (diagnostics?.routes === undefined) return null;
+  const hint = inlineText`The route's path is from the access log. The input ${inlineCode('pod-logs')} controls where it is shown.`;
+  return buildReportSection(null, [
+    canShowLogs ? toMarkdownCodeBlock(diagnostics.routes.logLines.join('\n')) : toMarkdown(hint),
+  ]);
+};
 
 /**
  * Builds the report section on errors in the canary's logs. Unless the release was rolled back, it shows only the

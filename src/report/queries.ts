@@ -109,6 +109,7 @@ const joinConfiguredQueries = (metric: PlannedMetric): string =>
  * placeholders.
  */
 export const renderQueryCodeBlocks = (metric: PlannedMetric, target: Target): readonly string[] => {
+  if (metric.source === 'access-log') return [];
   if (!isPromqlMetric(metric)) return [toMarkdownCodeBlock(joinConfiguredQueries(metric), 'text')];
   try {
     return buildPastableQueries(metric, target).map((query) => toMarkdownCodeBlock(query, 'promql'));

@@ -2,7 +2,7 @@
 
 import { getApiGroup } from '../base/kube/objects.ts';
 import type { ObjectRef } from '../base/kube/refs.ts';
-import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import { hasLogsPreset, LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { getMetricLabel } from '../base/model/metric-label.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
@@ -77,7 +77,8 @@ export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => roll
 export const listMetricNames = (rollout: Rollout): readonly string[] => {
   const { plan } = rollout;
   const names = plan.metrics.map(({ name }) => name).filter((name) => isMetricInUse(rollout, name));
-  if (plan.analysis.logs !== undefined) names.push(LOGS_METRIC_NAME);
+  const hasLogs = rollout.record.steps.some(({ metrics }) => metrics.some(({ name }) => name === LOGS_METRIC_NAME));
+  if (hasLogs || hasLogsPreset(plan.analysis)) names.push(LOGS_METRIC_NAME);
   return names;
 };
 

@@ -1,4 +1,4 @@
-import { MAX_LIST_PAGES, MAX_SCRAPE_BODY_BYTES } from '../../base/calls/response-limits.ts';
+import { MAX_LIST_PAGES, MAX_RECENT_LOG_BYTES, MAX_SCRAPE_BODY_BYTES } from '../../base/calls/response-limits.ts';
 import type { Finding } from '../../base/findings/finding.ts';
 import { toGoEscapedJson } from '../../base/kube/json-patch.ts';
 import type { KubeObject, Metadata, WriteRequest } from '../../base/kube/objects.ts';
@@ -30,7 +30,6 @@ import { watchObjects } from './watch.ts';
 const PAGE_SIZE = 500;
 const FIELD_MANAGER = 'canary-rollout';
 const MAX_LOG_BYTES = 64 * 1024;
-const MAX_RECENT_LOG_BYTES = 2 * 1024 * 1024;
 const PROMETHEUS_TEXT_ACCEPT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 const OVER_LIMIT_ADVICE =
   'Check that `server` in the kubeconfig is the API server, or delete unused objects of this kind';

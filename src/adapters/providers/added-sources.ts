@@ -5,6 +5,8 @@ import { createFinding, hasErrors } from '../../base/findings/finding.ts';
 import type { MetricSource } from '../../base/model/metric-spec.ts';
 import type { BoundQuery } from '../../base/model/sample.ts';
 import type { MetricsProvider } from '../../base/ports/metrics-provider.ts';
+import { createAccessLogProvider } from './access-log/index.ts';
+import type { LogReaderOptions } from './access-log/log-tail.ts';
 import { createNoDataSample } from './samples.ts';
 import { findMetricsEndpointCandidates } from './scrape/direct/candidates.ts';
 import type { DirectScrapeOptions } from './scrape/direct/probe.ts';
@@ -13,7 +15,7 @@ import { createAppPodScraper } from './scrape/index.ts';
 import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/rounds.ts';
 import { toErrorSampleWithoutRetry } from './vendors/samples.ts';
 
-type AddedSourceOptions = DirectScrapeOptions;
+type AddedSourceOptions = DirectScrapeOptions & LogReaderOptions;
 
 const NO_ENDPOINT = { code: 'metrics-unreachable', message: 'the pods have no readable metrics endpoint' } as const;
 
@@ -59,7 +61,11 @@ const createDiscoveredPodScraper = (options: AddedSourceOptions): MetricsProvide
 
 /** Wraps the provider of the inputs, so that the metrics of the pods' endpoints and logs go to their own readers. */
 export const withAddedSources = (provider: MetricsProvider, options: AddedSourceOptions): MetricsProvider => {
-  const readers: Partial<Record<MetricSource, MetricsProvider>> = { pods: createDiscoveredPodScraper(options) };
+  const accessLog = createAccessLogProvider(options);
+  const readers: Partial<Record<MetricSource, MetricsProvider>> = {
+    pods: createDiscoveredPodScraper(options),
+    'access-log': accessLog,
+  };
   const getReader = ({ source }: Pick<BoundQuery, 'source'>): MetricsProvider =>
     (source && readers[source]) ?? provider;
   const createDispatcher =
@@ -70,6 +76,7 @@ export const withAddedSources = (provider: MetricsProvider, options: AddedSource
     };
   return {
     ...provider,
+    recallLogLines: accessLog.recallLogLines,
     // Pre-flight checks one source at a time.
     check: (queries, signal) => getReader(queries[0] ?? {}).check(queries, signal),
     sample: createDispatcher('sample'),

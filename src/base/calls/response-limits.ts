@@ -8,6 +8,8 @@ export const MAX_HTTP_RESPONSE_BYTES = 16 * MIB;
 export const MAX_WEB_RESPONSE_BYTES = 2 * MIB;
 /** The limit for a pod's metrics endpoint, whether it is scraped directly or through the API server. */
 export const MAX_SCRAPE_BODY_BYTES = 2 * MIB;
+/** The limit for the recent lines of a container's log. */
+export const MAX_RECENT_LOG_BYTES = 2 * MIB;
 /**
  * The limit for one response or watch event of the API server, which includes a `service://` address. Only an
  * unrealistic response exceeds it, such as a list page of 500 objects of 1 MiB each.

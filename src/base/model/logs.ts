@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { evidenceSchema } from './evidence.ts';
-import { buildPerVersionSchema, countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
+import { buildPerVersionSchema, countSchema, flagSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
 export const LOGS_PRESET = 'logs';
 /** The name under which `preset: logs` appears in reports and in the `result` output. */
@@ -15,8 +15,12 @@ export const logsSpecSchema = z.object({
    * With `wait`, unreadable logs fail the rollout after `no-data-timeout`. With `ignore`, the step ends without them.
    */
   onNoData: z.enum(['wait', 'ignore']),
+  /** True if no input asked for the comparison. It can then stop a canary, and never shows that one was analysed. */
+  isAdded: flagSchema,
 });
 export type LogsSpec = Infer<typeof logsSpecSchema>;
+
+export const hasLogsPreset = ({ logs }: { readonly logs?: LogsSpec }): boolean => logs !== undefined && !logs.isAdded;
 
 const logCountsSchema = z.object({
   /** The number of error events. It is extrapolated for a log that was too long to be read in full. */

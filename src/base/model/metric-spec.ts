@@ -184,8 +184,8 @@ export interface StableCheck {
 /** A metric whose requests are counted, and whose versions can be compared by the sequential test. */
 export type EvidenceSpec = CountedSpec | LatencySpec;
 
-export const isPromqlMetric = ({ provider, metricEndpoint }: MetricSpec): boolean =>
-  provider === undefined && metricEndpoint === undefined;
+export const isPromqlMetric = ({ provider, metricEndpoint, source }: MetricSpec): boolean =>
+  provider === undefined && metricEndpoint === undefined && source !== 'access-log';
 
 /** The labels that Prometheus Operator, Thanos and Mimir use to identify a Prometheus replica. */
 export const DEFAULT_REPLICA_LABELS: readonly string[] = ['prometheus_replica', 'replica'];

@@ -13,6 +13,8 @@ export interface PodDiagnostics {
   readonly lastStepWeight: BasisPoints;
   readonly resourceUsage: Readonly<Record<VersionRole, PodResourceUsage | null>>;
   readonly logErrors: readonly LogErrorGroup[];
+  /** The paths behind the access log's opaque route names in the verdicts. They are log text. */
+  readonly routes?: { readonly logLines: readonly string[] };
 }
 
 /**

@@ -57,7 +57,10 @@ export type Sample = {
   readonly isAggregated?: true;
   /** True if a limit cut the read off, so that the counts are a sample of the version's requests. */
   readonly isPartial?: true;
-  /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
+  /**
+   * The recent generated requests, which the sample's counters may include. A provider that leaves them out sets an
+   * empty list. Otherwise it is unset if the plan has no `load`.
+   */
   readonly generatedRequests?: readonly GeneratedRequest[];
 } & (
   | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }

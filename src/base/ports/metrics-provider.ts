@@ -33,6 +33,11 @@ export interface MetricsProvider {
     queries: readonly BoundQuery[],
     signal: AbortSignal,
   ) => Promise<DirectScrapeTrial | null>;
+  /**
+   * Returns the lines of a container's log, with timestamps, that the provider has read since `from`. Returns null if
+   * it has not been following that log. The lines are untrusted, and may hold secrets.
+   */
+  readonly recallLogLines?: (pod: string, container: string, from: Ms) => readonly string[] | null;
   /** Describes the inputs that the provider is missing to query these metrics. Returns null if none are missing. */
   readonly describeMissingInputs?: (metrics: readonly Pick<BoundQuery, 'metricEndpoint'>[]) => string | null;
   /**

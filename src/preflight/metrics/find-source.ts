@@ -11,6 +11,7 @@ import type { Preset } from '../../base/ports/preset.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { ok, problem } from '../../base/util/units.ts';
 import { areCountersShared } from '../../core/analysis/history.ts';
+import { draftAccessLogMetrics } from './access-log.ts';
 import type { AddedSource, FoundSource } from './add-sources.ts';
 import { createSeriesLookupBySelector } from './app-counters.ts';
 import type { StableSamples } from './calibrate-metrics.ts';
@@ -72,7 +73,10 @@ export const findSource = async (
   source: AddedSource,
   settings: PresetSpec,
 ): Promise<FoundSource | null> => {
-  const drafts = source === 'access-log' ? [] : await findPresetMetrics(reader, source, settings);
+  const drafts =
+    source === 'access-log'
+      ? await draftAccessLogMetrics(reader, settings)
+      : await findPresetMetrics(reader, source, settings);
   if (drafts.length === 0) return null;
   const check = await reader.provider.check(reader.bind(drafts), reader.input.signal);
   if (hasErrors(check.findings)) return null;

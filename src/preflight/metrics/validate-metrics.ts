@@ -9,6 +9,7 @@ import type { Spec } from '../../base/model/spec.ts';
 import { hasStickySessions } from '../../base/model/sticky.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { Clock } from '../../base/ports/clock.ts';
+import type { Cluster } from '../../base/ports/cluster.ts';
 import type { DataPlane } from '../../base/ports/data-plane.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import type { Preset } from '../../base/ports/preset.ts';
@@ -39,6 +40,8 @@ export interface MetricsCheckInput {
   readonly presets: readonly Preset[];
   readonly dataPlanes?: readonly DataPlane[] | undefined;
   readonly workload: Workload;
+  /** Without it, no access log is looked for. */
+  readonly cluster?: Pick<Cluster, 'readLogs'>;
   readonly now: Ms;
   readonly signal: AbortSignal;
   /** The clock used to wait for scrapes. Without a clock and a log, the metrics provider is queried only once. */

@@ -5,12 +5,12 @@ import type { Spec } from '../../base/model/spec.ts';
 /** Warns that the canary is only checked for readiness if the plan has no metric and no `load`. */
 export const checkMetricsConfigured = (
   spec: Pick<Spec, 'analysis' | 'load' | 'smokeTests' | 'workflows' | 'jobChecks' | 'skipsAnalysis'>,
-  { metrics }: Pick<Plan, 'metrics'>,
+  { metrics, analysis }: Pick<Plan, 'metrics' | 'analysis'>,
   report: ReportFinding,
 ): void => {
   if (metrics.length > 0 || spec.analysis.logs !== undefined || spec.load !== undefined || spec.skipsAnalysis) return;
   const hasChecks = spec.smokeTests.length + (spec.workflows ?? spec.jobChecks ?? []).length > 0;
-  const message = `No metrics were found. The canary is only checked for pod readiness${hasChecks ? ' and with `checks`' : ''}.`;
+  const message = `No metrics were found. The canary is only checked for pod readiness${analysis.logs ? ' and logged errors' : ''}${hasChecks ? ', and with `checks`' : ''}.`;
   const advice = 'To analyse requests, set `prometheus` or `load`, or write an access log to stdout.';
   report('metrics-not-configured', { where: 'metrics', message, advice, code: 'metric-no-data' });
 };

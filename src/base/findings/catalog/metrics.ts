@@ -31,7 +31,7 @@ export const METRICS_CATALOG = {
   ),
   'logs-only': defineWarningRule(
     'metric-no-data',
-    'Only logs are analysed, so a broken canary that gets no requests is promoted. Add `load` or request metrics.',
+    'Only logged errors are analysed, so a broken canary that gets no requests is promoted. Add an access log, `load` or request metrics.',
   ),
   'logs-empty': defineWarningRule(
     'metric-no-data',

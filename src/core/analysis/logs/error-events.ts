@@ -3,7 +3,7 @@ import type { Ms } from '../../../base/util/units.ts';
 
 const MAX_LINE_LENGTH = 2_000;
 
-const ANSI_COLOUR_CODES = /\p{Cc}\[[\d;]{0,20}m/gu;
+export const ANSI_COLOUR_CODES = /\p{Cc}\[[\d;]{0,20}m/gu;
 /**
  * Matches a log level field such as `"level":"error"` or `level=info`, including the numeric levels of pino and bunyan.
  */
@@ -55,16 +55,20 @@ const shortenLogLine = (text: string): string =>
     ? text
     : `${text.slice(0, MAX_LINE_LENGTH)}${LEVEL_FIELD_PATTERN.exec(text)?.[0] ?? ''}`;
 
+export const splitOffTimestamp = (line: string): LogLine => {
+  const [prefix = '', seconds, fraction, zone] = TIMESTAMP_PATTERN.exec(line) ?? [];
+  return {
+    at: prefix === '' ? 0 : Math.max(0, Date.parse(`${seconds}${zone}`) + Number(fraction) * 1_000 || 0),
+    text: line.slice(prefix.length),
+  };
+};
+
 export const parseLogLines = (log: string): readonly LogLine[] => {
   const lines = log.split(/\r?\n/);
   if (lines.at(-1) === '') lines.pop();
-  return lines.map((line) => {
-    const [prefix = '', seconds, fraction, zone] = TIMESTAMP_PATTERN.exec(line) ?? [];
-    return {
-      at: prefix === '' ? 0 : Math.max(0, Date.parse(`${seconds}${zone}`) + Number(fraction) * 1_000 || 0),
-      text: shortenLogLine(line.slice(prefix.length)).replace(ANSI_COLOUR_CODES, ''),
-    };
-  });
+  return lines
+    .map(splitOffTimestamp)
+    .map(({ at, text }) => ({ at, text: shortenLogLine(text).replace(ANSI_COLOUR_CODES, '') }));
 };
 
 type LineKind = 'error' | 'below-error' | 'traceback' | 'exception' | 'cause' | 'indented' | 'blank' | 'plain';

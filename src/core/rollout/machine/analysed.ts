@@ -1,6 +1,6 @@
 // Decides whether a canary was analysed: a metric that could have stopped it must have had data about it.
 
-import { LOGS_METRIC_NAME } from '../../../base/model/logs.ts';
+import { hasLogsPreset, LOGS_METRIC_NAME } from '../../../base/model/logs.ts';
 import type { NotAnalysedCause } from '../../../base/model/not-analysed.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
@@ -17,9 +17,9 @@ const listDecidingMetrics = ({ metrics }: Plan): readonly PlannedMetric[] => met
 export const findWhyPlanCannotAnalyse = (plan: Plan): NotAnalysedCause | null => {
   const { policy, metrics, analysis, load } = plan;
   if (policy.analysis === 'skipped') return 'skip-analysis';
-  if (metrics.length === 0 && analysis.logs === undefined && load === undefined) return 'no-metrics';
+  if (metrics.length === 0 && !hasLogsPreset(analysis) && load === undefined) return 'no-metrics';
   if (analysis.mode === 'dry-run') return 'dry-run';
-  if (load !== undefined || analysis.logs?.dryRun === false) return null;
+  if (load !== undefined || (hasLogsPreset(analysis) && !analysis.logs?.dryRun)) return null;
   const deciding = listDecidingMetrics(plan);
   if (deciding.length === 0) return 'dry-run';
   return deciding.some(canMetricStopCanary) ? null : 'blind-metrics';
@@ -34,11 +34,12 @@ const hasMetricSeenCanary = ({ record }: Rollout, name: string): boolean =>
     ),
   );
 
-/** A silent log does not show that the canary did anything. */
+/** A silent log does not show that the canary did anything. Nor does one whose access log has only probes. */
 const hasCanaryLogged = (rollout: Rollout): boolean => {
   const { errors = 0, otherLines = 0 } = rollout.analysis.logs?.totalCounts.canary ?? {};
   return (
     rollout.plan.analysis.logs?.dryRun === false &&
+    !rollout.plan.metrics.some(({ source }) => source === 'access-log') &&
     errors + otherLines > 0 &&
     hasMetricSeenCanary(rollout, LOGS_METRIC_NAME)
   );
@@ -49,6 +50,7 @@ export const findWhyNotAnalysed = (rollout: Rollout): NotAnalysedCause | null =>
   const { plan, checks, analysis, reason, record, controllerState } = rollout;
   if (record.findings.some(({ rule }) => rule === 'flagger-skip-analysis')) return 'skip-analysis';
   if (controllerState?.status.checks.some(({ verdict }) => verdict !== 'ignored')) return null;
+  if (reason?.code === 'metric-failed' && reason.metric === LOGS_METRIC_NAME) return null;
   const plannedCause = findWhyPlanCannotAnalyse(plan);
   if (plannedCause !== null) return plannedCause;
   if (reason?.code === 'metric-failed' || checks.load?.answeredAt != null || hasCanaryLogged(rollout)) return null;

@@ -1,6 +1,6 @@
-// Decides when `preset: logs` reads the pods' logs, and how its verdict affects the rollout.
+// Decides when the pods' logged errors are compared, and how their verdict affects the rollout.
 
-import { LOGS_METRIC_NAME, type LogsReading } from '../../../base/model/logs.ts';
+import { hasLogsPreset, LOGS_METRIC_NAME, type LogsReading } from '../../../base/model/logs.ts';
 import type { MetricVerdict } from '../../../base/model/metric.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
@@ -107,11 +107,16 @@ const NOT_COMPARED_VERDICT: MetricVerdict = {
   explanation: 'only one version gets traffic at this weight',
 };
 
-/** Returns the entry of `preset: logs` in the current step's record. The list is empty without that preset. */
+/** A comparison that no input asked for is shown only while it holds or fails the canary. */
+const areLogsShown = (rollout: Rollout): boolean =>
+  hasLogsPreset(rollout.plan.analysis) ||
+  (rollout.plan.analysis.logs !== undefined && ['held', 'failed'].includes(getLogsVerdict(rollout).kind));
+
+/** Returns the entry of the logged errors in the current step's record, or an empty list. */
 export const listLogsStepMetrics = (rollout: Rollout): readonly StepMetric[] => {
   const { plan, step } = rollout;
   const { logs = INITIAL_LOGS_STATE } = rollout.analysis;
-  if (plan.analysis.logs === undefined) return [];
+  if (!areLogsShown(rollout)) return [];
   const isCompared = canCompareLogsAtWeight(plan.steps[step] ?? { weight: 0 });
   const { kind, evidenceScore, explanation } = isCompared ? getLogsVerdict(rollout) : NOT_COMPARED_VERDICT;
   const { canary, stable } = getStepLogCounts(logs, step);
@@ -131,8 +136,10 @@ export const listLogsStepMetrics = (rollout: Rollout): readonly StepMetric[] => 
 };
 
 /** Summarises the current step's log errors for the action's own log. Returns '' if there is nothing to report. */
-export const describeStepLogErrors = ({ analysis: { logs }, step }: Rollout): string => {
-  if (logs === undefined) return '';
+export const describeStepLogErrors = (rollout: Rollout): string => {
+  const { step } = rollout;
+  const { logs } = rollout.analysis;
+  if (logs === undefined || !areLogsShown(rollout)) return '';
   if (logs.readFailure !== null) return `${LOGS_METRIC_NAME}: ${logs.readFailure.why}`;
   return logs.stepIndex === step ? `${LOGS_METRIC_NAME}: ${formatLogErrorRates(logs.step)}` : '';
 };

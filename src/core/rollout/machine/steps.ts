@@ -1,4 +1,5 @@
 import type { CountsByVersion, RequestCounts } from '../../../base/model/evidence.ts';
+import { hasLogsPreset } from '../../../base/model/logs.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { PlannedLatency } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse, scaleStatistic } from '../../../base/model/query-value.ts';
@@ -90,10 +91,7 @@ export const hasStepEndedUnanalysed = (rollout: Rollout, step: StepRecord): bool
 
 /** False with `skip-analysis`, or if only the pods and `checks` decide. Flagger and Argo Rollouts have their own metrics. */
 const canAnalyseRequests = ({ plan }: Rollout): boolean =>
-  plan.metrics.length > 0 ||
-  plan.analysis.logs !== undefined ||
-  plan.load !== undefined ||
-  plan.controller !== undefined;
+  plan.metrics.length > 0 || hasLogsPreset(plan.analysis) || plan.load !== undefined || plan.controller !== undefined;
 
 export const hasConclusiveVerdict = ({ verdict, requests, minCanaryUserRequests }: StepMetric): boolean =>
   verdict !== 'pending' && verdict !== 'ignored' && (minCanaryUserRequests ?? requests?.canary) !== 0;

@@ -333,6 +333,6 @@ export const createLoadGenerator = (
       state.generatedRequests = state.generatedRequests.filter(({ at }) => at >= oldest);
       return state.endedRounds.splice(0);
     },
-    annotate: (sample) => ({ ...sample, generatedRequests: [...state.generatedRequests] }),
+    annotate: (sample) => ({ generatedRequests: [...state.generatedRequests], ...sample }),
   };
 };

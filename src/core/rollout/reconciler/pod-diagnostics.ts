@@ -13,7 +13,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { getReachedStepWeight } from '../../../base/model/trickle.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
-import { countUnsharedLogErrors, groupCanaryLogErrors } from '../../analysis/logs.ts';
+import { countUnsharedLogErrors, explainOpaqueRoutes, groupCanaryLogErrors } from '../../analysis/logs.ts';
 import { canCompareLogsAtWeight } from '../machine/logs.ts';
 import type { ReconcileContext } from './context.ts';
 import { listFailedJobCheckPods } from './jobs.ts';
@@ -83,7 +83,9 @@ export const readPodDiagnostics = async (
   const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
   const logErrors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readLogs('stable')) : [];
   const lastStepWeight = rollout.record.steps.map(getReachedStepWeight).at(-1) ?? 0;
-  return { lastStepWeight, resourceUsage: { stable, canary }, logErrors };
+  const logLines = explainOpaqueRoutes(JSON.stringify([rollout.reason, rollout.record.steps]), canaryLogs);
+  const routes = logLines.length > 0 && { routes: { logLines } };
+  return { lastStepWeight, resourceUsage: { stable, canary }, logErrors, ...routes };
 };
 
 /** Counts the errors that only one version logs. Returns null if the logs of a version cannot be read. */

@@ -17,7 +17,7 @@ const MAX_CONTAINERS_PER_POD = 2;
 /** A pod without a readiness probe is ready as soon as it starts, and may still log errors while it connects. */
 const STARTUP_MS: Ms = 5_000;
 
-type LogsReader = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>;
+type LogsReader = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'provider'>;
 
 interface LogsRequest {
   readonly rollout: Rollout;
@@ -58,7 +58,7 @@ const selectPodsInTurn = (pods: readonly KubeObject[], count: number, reads: num
 };
 
 const readPodLogCounts = async (
-  { cluster, clock }: LogsReader,
+  { cluster, clock, provider }: LogsReader,
   { rollout: { plan, analysis }, from, signal }: LogsRequest,
   pod: KubeObject,
 ): Promise<Result<PodLogCounts & { readonly cursors: LogCursors }, string>> => {
@@ -69,7 +69,12 @@ const readPodLogCounts = async (
   for (const container of listContainersForLogs(pod, plan.target)) {
     const key = `${name}/${container}`;
     const period = { durationMs: clock.now() - from, lastLineAt: analysis.logs?.cursors[key] ?? null };
-    const log = await cluster.readLogs(ref, container, MAX_LINES_PER_READ, false, signal, computeSinceSeconds(period));
+    // A log that is followed as an access log is not requested again.
+    const lines = provider?.recallLogLines?.(name, container, from) ?? null;
+    const log =
+      lines === null
+        ? await cluster.readLogs(ref, container, MAX_LINES_PER_READ, false, signal, computeSinceSeconds(period))
+        : ({ kind: 'ok', value: lines.slice(-MAX_LINES_PER_READ).join('\n') } as const);
     if (log.kind !== 'ok') return problem(`cannot read the log of pod ${name}: ${log.message}`);
     const containerCounts = countNewLogErrors(log.value, period);
     if (containerCounts === null) return problem(`the kubelet returned no log for pod ${name}`);

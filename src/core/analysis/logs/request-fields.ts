@@ -1,0 +1,194 @@
+// Parses the access log formats that have named fields: JSON and logfmt.
+
+import { asRecord, parseJson } from '../../../base/util/shape.ts';
+import {
+  extractPath,
+  isLoggerPrefix,
+  METHODS,
+  parseDurationWithUnit,
+  type RequestLine,
+  SECONDS_PER_UNIT,
+  STATUS_CLIENT_GAVE_UP,
+} from './request-line.ts';
+
+/** A line's values by key. A key is its path in lower case without punctuation, such as `resstatuscode`. */
+export type LogFields = ReadonlyMap<string, string>;
+
+const normaliseKey = (key: string): string => key.toLowerCase().replace(/[^a-z\d]/g, '');
+
+/** Only these objects are entered. Others, such as a query or a body, have keys that a client chooses. */
+const NESTED_KEY_PATTERN =
+  /^(?:http)?(?:req|res|request|response)?$|^(?:http)?(?:req|request)headers$|^(?:url|event|useragent|log|span|client)$/;
+/** The objects in which winston, Monolog, `tracing` and others wrap a line's own fields. */
+const WRAPPER_KEYS = ['meta', 'context', 'fields', 'extra', 'attributes', 'properties'];
+const MAX_DEPTH = 4;
+
+const collectFields = (object: unknown, prefix: string, depth: number, fields: Map<string, string>): void => {
+  for (const [name, entry] of Object.entries(asRecord(object))) {
+    const key = prefix + normaliseKey(name);
+    const value: unknown = Array.isArray(entry) ? entry[0] : entry;
+    if (typeof value !== 'object') {
+      if (!fields.has(key)) fields.set(key, String(value));
+    } else if (depth < MAX_DEPTH && WRAPPER_KEYS.includes(key)) collectFields(value, '', depth + 1, fields);
+    else if (depth < MAX_DEPTH && NESTED_KEY_PATTERN.test(key)) collectFields(value, key, depth + 1, fields);
+  }
+};
+
+const LOGFMT_TOKEN_PATTERN = /([^\s="]+)(?:=("(?:[^"\\]|\\.)*"?|\S*))?/g;
+
+/** Returns null if a key is repeated, because an unquoted value from a client may then have added one. */
+const parseLogfmtFields = (text: string): LogFields | null => {
+  const fields = new Map<string, string>();
+  for (const { 1: name = '', 2: value, index } of text.matchAll(LOGFMT_TOKEN_PATTERN)) {
+    if (value === undefined) continue;
+    const key = normaliseKey(name);
+    if (fields.has(key) || (fields.size === 0 && !isLoggerPrefix(text.slice(0, index)))) return null;
+    fields.set(key, value.startsWith('"') ? value.slice(1, -1) : value);
+  }
+  return fields;
+};
+
+const MAX_JSON_PREFIX_LENGTH = 200;
+
+/** Returns null if the line is neither JSON nor logfmt. Rails and zap's console encoder put a prefix before the JSON. */
+export const parseLogFields = (text: string): LogFields | null => {
+  const start = text.slice(0, MAX_JSON_PREFIX_LENGTH).indexOf('{"');
+  if (start < 0 || !text.endsWith('}')) return /method=/i.test(text) ? parseLogfmtFields(text) : null;
+  if (!isLoggerPrefix(text.slice(0, start))) return null;
+  const fields = new Map<string, string>();
+  collectFields(parseJson(text.slice(start)), '', 0, fields);
+  return fields;
+};
+
+const listKeys = (text: string): readonly string[] => text.split(' ').map(normaliseKey);
+
+// The keys are those of pino-http 11, Fastify 5, Caddy 2, Echo 4, gin-contrib/zap, slog-gin, lograge, Envoy, Traefik,
+// Serilog, ECS, OpenTelemetry and Google's `httpRequest`, and the names of nginx's variables.
+const STATUS_KEYS = listKeys(
+  'res.statusCode http.response.status_code httpRequest.status httpResponse.status response.status response.statusCode res.status response_code DownstreamStatus http.status_code http.status status_code status',
+);
+const METHOD_KEYS = listKeys(
+  'req.method request.method http.request.method httpRequest.requestMethod http.method method',
+);
+const PATH_KEYS = listKeys(
+  'req.originalUrl req.url req.path request.uri request.path url.path url.original httpRequest.path http.path http.target path uri request.url http.url url.full url',
+);
+const USER_AGENT_KEYS = listKeys(
+  'req.headers.user-agent request.headers.user-agent http.request.headers.user-agent request.user-agent httpRequest.userAgent user_agent.original http.user_agent user_agent ua',
+);
+const CLIENT_KEYS = listKeys(
+  'remote_addr remote_ip client.ip client.address req.remoteAddress httpRequest.remoteIp ip',
+);
+const LOGGER_KEYS = listKeys(
+  'logger log.logger logger_name name component SourceContext span.kind kind direction type',
+);
+const MESSAGE_KEYS = listKeys('msg message event');
+
+const findField = (fields: LogFields, keys: readonly string[]): string | undefined =>
+  fields.get(keys.find((key) => fields.has(key)) ?? '');
+
+export const findLogMessage = (fields: LogFields): string => findField(fields, MESSAGE_KEYS) ?? '';
+
+const METHOD_PATTERN = new RegExp(`^(?:${METHODS})$`, 'i');
+const REQUEST_FIELD_PATTERN = new RegExp(`^(?:${METHODS}) (\\S+) HTTP/`);
+
+/**
+ * Returns the path of an incoming request. A whole URL is taken for an outgoing call, unless the line names a client
+ * or is Google's `httpRequest`.
+ */
+export const findRequestPath = (fields: LogFields): string | null => {
+  // nginx's `$request` is the whole request line.
+  const requestTarget = REQUEST_FIELD_PATTERN.exec(fields.get('request') ?? '')?.[1];
+  if (requestTarget !== undefined) return extractPath(requestTarget);
+  if (!METHOD_PATTERN.test(findField(fields, METHOD_KEYS) ?? '')) return null;
+  const googleUrl = fields.get('httprequestrequesturl');
+  if (googleUrl !== undefined) return extractPath(googleUrl);
+  const target = findField(fields, PATH_KEYS) ?? '';
+  return target.startsWith('/') || findField(fields, CLIENT_KEYS) !== undefined ? extractPath(target) : null;
+};
+
+const OUTGOING_LOGGER_PATTERN = /client|outgoing|outbound|egress|axios|undici|httpx|urllib|faraday|reverse_proxy/i;
+/** Only the first words are tested, because the rest of a message may quote the request. */
+const OUTGOING_MESSAGE_PATTERN =
+  /^(?:[a-z]{1,20} ){0,2}(?:outgoing|outbound|egress|external|calling|called|sending|fetch|http client|upstream (?:call|request|response|roundtrip))/i;
+
+const isOutgoingCall = (fields: LogFields): boolean =>
+  LOGGER_KEYS.some((key) => OUTGOING_LOGGER_PATTERN.test(fields.get(key) ?? '')) ||
+  OUTGOING_MESSAGE_PATTERN.test(findLogMessage(fields)) ||
+  fields.get('upstreamcluster')?.startsWith('outbound|') === true;
+
+const DURATION_KEY_PATTERN =
+  /^(?:http)?(?:req|res|request|response|event)?(?:duration|latency|elapsed|took|time|timetaken)(?:in)?(?<unit>ns|us|ms|s|millis|milliseconds|sec|secs|seconds|human)?$/;
+
+/** Returns the unit of a number whose key does not name one, if the line is from a logger with a fixed unit. */
+const findKnownUnit = (fields: LogFields, key: string, value: string): keyof typeof SECONDS_PER_UNIT | null => {
+  const has = (...keys: readonly string[]): boolean => keys.every((other) => fields.has(other));
+  const isWhole = /^\d+$/.test(value);
+  switch (key) {
+    // pino-http 11 (logger.js) and Fastify 5 (lib/log-controller.js).
+    case 'responsetime':
+      return has('resstatuscode') ? 'ms' : null;
+    // https://www.elastic.co/docs/reference/ecs/ecs-event#field-event-duration
+    case 'eventduration':
+      return isWhole ? 'ns' : null;
+    // nginx's `$request_time`. As a JSON number, it loses its trailing zeros.
+    case 'requesttime':
+      return /^\d{1,4}(?:\.\d{1,3})?$/.test(value) && NGINX_KEYS.some((other) => has(other)) ? 's' : null;
+    // slog-gin 1.21 logs a `slog.Duration`, which slog's JSON handler writes in nanoseconds.
+    case 'responselatency':
+      return isWhole && has('requestroute', 'msg') ? 'ns' : null;
+    // gin-contrib/zap 1.1 and Caddy 2.11 log a `zap.Duration`. Of zap's encoders, only that for seconds has fractions.
+    case 'latency':
+      return !isWhole && has('query', 'ip', 'useragent') ? 's' : null;
+    case 'duration':
+      if (fields.get('logger')?.startsWith('http.log.access')) return isWhole ? null : 's';
+      // lograge 0.10 logs the duration of an Active Support event, and Envoy its `%DURATION%`.
+      return has('controller', 'action') || has('responseflags') ? 'ms' : null;
+    default:
+      return null;
+  }
+};
+
+const NGINX_KEYS = listKeys('body_bytes_sent http_user_agent remote_addr request_uri upstream_response_time');
+
+const toUnit = (word: string): keyof typeof SECONDS_PER_UNIT => {
+  if (word.startsWith('m')) return 'ms';
+  return word === 'ns' || word === 'us' ? word : 's';
+};
+
+const findDuration = (fields: LogFields): number | null => {
+  for (const [key, value] of fields) {
+    const match = DURATION_KEY_PATTERN.exec(key);
+    if (match === null) continue;
+    const seconds = parseDurationWithUnit(value);
+    if (seconds !== null) return seconds;
+    const { unit: word } = match.groups ?? {};
+    // A field such as `time_ms` is usually a timestamp.
+    if (!/^\d{1,15}(?:\.\d+)?(?:e-\d+)?$/.test(value) || word === 'human' || key === `time${word}`) continue;
+    const unit = word === undefined ? findKnownUnit(fields, key, value) : toUnit(word);
+    if (unit !== null) return Number(value) * SECONDS_PER_UNIT[unit];
+  }
+  return null;
+};
+
+const findStatus = (fields: LogFields): number | null => {
+  // pino-http logs the status that it would have sent. Envoy logs 0 if it sent none.
+  if (fields.get('msg') === 'request aborted' || (fields.get('responsecode') === '0' && fields.has('responseflags')))
+    return STATUS_CLIENT_GAVE_UP;
+  const code = STATUS_KEYS.map((key) => fields.get(key) ?? '').find((value) => /^[1-5]\d\d$/.test(value));
+  return code === undefined ? null : Number(code);
+};
+
+/** `startedPath` is the path from an earlier line of the same request, as Fastify logs it. */
+export const parseFieldsRequest = (fields: LogFields, startedPath: string | null): RequestLine | null => {
+  const status = findStatus(fields);
+  if (status === null || isOutgoingCall(fields)) return null;
+  const path = findRequestPath(fields) ?? startedPath;
+  if (path === null && !(fields.has('reqid') && fields.has('responsetime'))) return null;
+  const seconds = findDuration(fields);
+  // An error handler's line has other keys than the access log's line for the same request.
+  const keys = [STATUS_KEYS, PATH_KEYS].map((list) => list.findIndex((key) => fields.has(key)));
+  const isTimed = fields.keys().some((key) => key !== 'time' && DURATION_KEY_PATTERN.test(key));
+  const userAgent = findField(fields, USER_AGENT_KEYS) ?? null;
+  return { format: `fields ${keys.join()} ${isTimed}`, status, path, userAgent, seconds };
+};

@@ -1,0 +1,97 @@
+// Parses the access log formats that are plain text. Each pattern is anchored or bounded, so it runs in linear time.
+
+import {
+  extractPath,
+  isLoggerPrefix,
+  METHODS,
+  parseDurationWithUnit,
+  type RequestLine,
+  STATUS_CLIENT_GAVE_UP,
+} from './request-line.ts';
+
+/** The request must begin within this many characters. */
+const MAX_PREFIX_LENGTH = 400;
+const REQUEST_START_PATTERN = new RegExp(`(?:^| )"(?:${METHODS}) `);
+/** A target has no spaces, so nothing in it can pass for the status. */
+const QUOTED_REQUEST_PATTERN = /^"[A-Z]+ (\S+) HTTP\/\d(?:\.\d)?" (?:from \S+ - )?([1-5]\d\d|0)(?= |$)/;
+/**
+ * Some servers do not escape the user's name, or a malformed request (Werkzeug 3.1, `log_request` in serving.py). If a
+ * line seems to have a second status, a client may have written the first.
+ */
+const SECOND_STATUS_PATTERN = / HTTP\/\d(?:\.\d)?" \d{3}\b|" \d{3} -$/;
+
+/**
+ * The end of the prefix in the common and combined format: identity, user and time. Sources: Apache 2.4 (`LogFormat`
+ * in Debian's apache2.conf), gunicorn 27 (glogging.py), morgan 1.12 (index.js) and Puma 5.6 (commonlogger.rb). Django
+ * and Envoy print only the time.
+ */
+const COMMON_PREFIX_PATTERN = /(?:(?:^| )\S{1,100} \S{1,100} |^)\[[^[\]]{0,20}\d\d:\d\d:\d\d[^[\]]{0,40}\]$/;
+/** uvicorn 0.59 prints the client's address and a dash (`LOGGING_CONFIG` in config.py). */
+const UVICORN_PREFIX_PATTERN = /(?:^| )(?:\S{1,60}:\d{1,5})? -$/;
+/** Envoy's fields after the status: flags, Istio's details, two sizes, the duration in ms, and the upstream's time. */
+const ENVOY_FIELDS_PATTERN = /^ (?:-|[A-Z,]+) (?:\S+ \S+ "[^"]*" )?\d+ \d+ (\d+) (?:\d+|-) "/;
+/** Puma and Rack end with the size, and the seconds with four decimals (Puma 5.6, `FORMAT` in commonlogger.rb). */
+const PUMA_FIELDS_PATTERN = /^ (?:\d+|-) (\d+\.\d{4})$/;
+/** nginx's `$request_time` is in seconds with three decimals: https://nginx.org/en/docs/http/ngx_http_log_module.html */
+const NGINX_TIME_PATTERN = / (?:rt|request_time)[=:](\d{1,6}\.\d{3})(?= |$)/;
+const DURATION_PATTERN = /[ =(]((?:\d{1,4}m)?\d{1,15}(?:\.\d{1,20})? ?[nuµμm]?s)(?=[ )]|$)/;
+/** The closing quote is optional, so that an unclosed field is scanned only once. */
+const QUOTED_FIELD_PATTERN = /"(?:[^"\\]|\\.)*"?/g;
+
+/** A number without a unit is not used. Apache's `%D`, for example, is in microseconds, and Tomcat's was not. */
+const findTrailingDuration = (fields: string): number | null => {
+  const unquoted = fields.replace(QUOTED_FIELD_PATTERN, '""');
+  const seconds = PUMA_FIELDS_PATTERN.exec(fields)?.[1] ?? NGINX_TIME_PATTERN.exec(unquoted)?.[1];
+  return seconds === undefined ? parseDurationWithUnit(DURATION_PATTERN.exec(unquoted)?.[1] ?? '') : Number(seconds);
+};
+
+/** A client library such as urllib3 quotes its requests too, but after the URL of the server. */
+const isServerPrefix = (prefix: string, request: string): boolean => {
+  const end = COMMON_PREFIX_PATTERN.exec(prefix) ?? UVICORN_PREFIX_PATTERN.exec(prefix);
+  if (end !== null) return isLoggerPrefix(prefix.slice(0, end.index));
+  // chi 5 names the client after the request (middleware/logger.go).
+  return request.includes('" from ') && isLoggerPrefix(prefix);
+};
+
+const parseQuotedRequest = (text: string): RequestLine | null => {
+  const start = REQUEST_START_PATTERN.exec(text.slice(0, MAX_PREFIX_LENGTH))?.index;
+  if (start === undefined) return null;
+  const rest = text.slice(start).trimStart();
+  const [request, target = '', code] = QUOTED_REQUEST_PATTERN.exec(rest) ?? [];
+  if (request === undefined || !isServerPrefix(text.slice(0, start), request)) return null;
+  const fields = rest.slice(request.length);
+  if (SECOND_STATUS_PATTERN.test(fields)) return null;
+  const quotedFields = fields.match(QUOTED_FIELD_PATTERN) ?? [];
+  // https://www.envoyproxy.io/docs/envoy/latest/configuration/observability/access_log/usage
+  const envoyMs = ENVOY_FIELDS_PATTERN.exec(fields)?.[1];
+  if (code === '0' && envoyMs === undefined) return null;
+  const userAgent = quotedFields.at(envoyMs === undefined ? 1 : -4);
+  return {
+    format: `quoted ${Math.min(quotedFields.length, 9)}`,
+    status: Number(code) || STATUS_CLIENT_GAVE_UP,
+    path: extractPath(target),
+    userAgent: userAgent?.slice(1, -1) ?? null,
+    seconds: envoyMs === undefined ? findTrailingDuration(fields) : Number(envoyMs) / 1_000,
+  };
+};
+
+const UNQUOTED_FORMATS = {
+  /** The formats `dev`, `tiny` and `short` of morgan 1.12 (index.js). */
+  morgan: new RegExp(
+    `^(?:\\S+ \\S+ (?=\\S+ \\S+ HTTP))?(?:${METHODS}) (?<target>/\\S*) (?:HTTP/\\S+ )?(?<code>[1-5]\\d\\d) (?:\\S+ - )?(?<duration>[\\d.]+ ms)(?: - \\S+)?$`,
+  ),
+  /** Gin 1.13 (`defaultLogFormatter` in logger.go). */
+  gin: /^\[GIN\] [^|]+\| (?<code>[1-5]\d\d) \| +(?<duration>[^ |]+) \|[^|]+\| +[A-Z]+ +"(?<target>[^"]*)/,
+  /** php-fpm's default `%R - %u %t "%m %r" %s` does not escape the path, so the status is read from the line's end. */
+  fpm: /^\S+ - \S* \d\d\/\w{3}\/\d{4}:[\d:]{8} [+-]\d{4} "[A-Z]+ (?<target>.*)" (?<code>[1-5]\d\d)$/,
+} as const;
+
+export const parseTextRequest = (text: string): RequestLine | null => {
+  for (const [format, pattern] of Object.entries(UNQUOTED_FORMATS)) {
+    const { target = '', code, duration = '' } = pattern.exec(text)?.groups ?? {};
+    if (code === undefined) continue;
+    const seconds = parseDurationWithUnit(duration);
+    return { format, status: Number(code), path: extractPath(target), userAgent: null, seconds };
+  }
+  return parseQuotedRequest(text);
+};
