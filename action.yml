@@ -22,7 +22,7 @@ inputs:
     description: The URL of Prometheus or a compatible server.
     required: false
   metrics:
-    description: The metrics that canary analysis compares between canary and stable.
+    description: The metrics that the canary must pass.
     required: false
   command:
     description: The operation to perform.

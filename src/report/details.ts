@@ -145,7 +145,10 @@ const describeMetricSettings = (spec: PlannedMetric, plan: Plan): InlineText => 
     spec.dryRun || plan.analysis.mode === 'dry-run'
       ? inlineText` Dry run: it cannot trigger a rollback.`
       : inlineText``;
-  const noData = inlineText`. Missing data: ${inlineCode(`on-no-data: ${spec.onNoData}`)}.`;
+  const noData =
+    spec.origin === 'added'
+      ? inlineText`. It is not in ${inlineCode('metrics')}, so no step waits for its data.`
+      : inlineText`. Missing data: ${inlineCode(`on-no-data: ${spec.onNoData}`)}.`;
   const gate = findQueryGate(spec);
   const parts: InlineText[] = [];
   if (gate !== null) {

@@ -4,7 +4,6 @@ import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { areCountsComplete } from '../base/model/metric.ts';
-import { findQueryGate } from '../base/model/planned-metric.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
 import { countsOnlySomeRequests, isMetricInUse } from '../base/model/query-value.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
@@ -41,11 +40,11 @@ export interface CanaryHarm {
   readonly unansweredRequests: number | null;
 }
 
-/** True if a query's rollback for hangs rests on clients that gave up, so that no estimate is needed. */
+/** True if a rollback for hangs rests on clients that gave up, so that no estimate is needed. */
 export const wereHangsCounted = (rollout: Rollout): boolean => {
   const { spec, state } = findMetric(rollout, rollout.reason?.metric);
   const abandoned = sumMatchingCounts(state?.counts?.canary ?? {}, isAbandonedStatus);
-  return rollout.reason?.cause === 'unanswered' && findQueryGate(spec) !== null && abandoned > 0;
+  return rollout.reason?.cause === 'unanswered' && spec?.origin !== 'preset' && abandoned > 0;
 };
 
 const countClientErrors = (counts: RouteCounts): number => sumMatchingCounts(counts, isClientError);
@@ -133,6 +132,10 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
     .filter((other) => other === metric || findMetric(rollout, other.name).spec?.source === 'router')
     .some(({ counts }) => sumMatchingCounts(counts?.canary ?? {}, isClientAbortStatus) > 0);
 
+/** No step waits for an added source, so it may never have seen the canary. That is no count of 0. */
+const hasAddedSourceMissedCanary = (rollout: Rollout, { name, scrapedUntil }: MetricState): boolean =>
+  scrapedUntil === undefined && findMetric(rollout, name).spec?.origin === 'added';
+
 /**
  * Returns the canary's request and failure counts, from the counter metric with the most failures. Returns null if the
  * canary got traffic but no metric counts requests.
@@ -158,10 +161,7 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
   const failedMetric = findMetric(rollout, rollout.reason?.metric).state;
   const harms = rollout.analysis.metrics
     .filter(({ name }) => specs.some((spec) => spec.name === name))
-    // A canary without a readable access log has an unknown number of requests.
-    .filter(
-      ({ name, scrapedUntil }) => scrapedUntil !== undefined || findMetric(rollout, name).spec?.source !== 'access-log',
-    )
+    .filter((metric) => !hasAddedSourceMissedCanary(rollout, metric))
     .map((metric): CanaryHarm => {
       const unansweredRequests = wereHangsCounted(rollout)
         ? null

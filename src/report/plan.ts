@@ -38,6 +38,7 @@ import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-dia
 import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
+import { describePlannedSources } from './sources.ts';
 import { formatMetricName, formatStepSuffix, listRouteDisplayNames } from './subject.ts';
 import { formatOldAndNewVersion, hasNewImage } from './versions.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
@@ -226,6 +227,7 @@ const summariseCanaryPlan = (details: PlanDetails): readonly InlineText[] => {
     summariseUniformSteps(plan),
     describePlannedTrickle(plan),
     peakResources === null ? null : inlineText`Capacity: up to ${describePeakResources(peakResources)}`,
+    describePlannedSources(plan),
     summariseMetrics(plan),
     summariseForecast(details),
     ...describeProviderDelayAndCost(plan, minDurationMs),
@@ -254,7 +256,8 @@ const describePlannedTrickle = ({ trickle }: Plan): InlineText | null =>
     ? null
     : inlineText`Trickle: step 1 begins at ${formatWeight(trickle.weight)}, until a scrape shows that the canary answers`;
 
-const summariseMetrics = ({ metrics }: Plan): InlineText | null => {
+const summariseMetrics = (plan: Plan): InlineText | null => {
+  const metrics = plan.metrics.filter(({ origin }) => origin !== 'added');
   if (metrics.length === 0) return null;
   const names = metrics
     .slice(0, MAX_SUMMARISED_METRICS)

@@ -5,6 +5,7 @@ import type { MetricState } from '../base/model/metric.ts';
 import { areCountsComplete } from '../base/model/metric.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { PlannedLatency, PlannedMetric } from '../base/model/planned-metric.ts';
+import { isMetricInUse } from '../base/model/query-value.ts';
 import {
   addRouteCounts,
   getRouteCount,
@@ -37,7 +38,7 @@ import {
 } from '../core/analysis/figures.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
-import { listRouteDisplayNames } from './subject.ts';
+import { findMetric, listRouteDisplayNames } from './subject.ts';
 
 type CountsByVersion = Readonly<Record<VersionRole, RouteCounts>>;
 
@@ -131,7 +132,8 @@ const formatTruncatedRouteList = (routes: readonly InlineText[]): InlineText => 
  * Describes the HTTP routes on which the metric that caused a rollback is worse. Returns null if no metric failed, or
  * if it is a `query` whose counters are not read.
  */
-export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): InlineText | null => {
+export const describeAffectedRoutes = (rollout: Rollout): InlineText | null => {
+  const { reason, plan } = rollout;
   const spec = plan.metrics.find(({ name }) => name === reason?.metric);
   if (reason?.code !== 'metric-failed' || spec === undefined || spec.kind === 'measured' || isWorker(plan)) return null;
   const { target } = plan;
@@ -141,16 +143,23 @@ export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): Inl
       : joinInline(listRouteDisplayNames(target).map(inlineCode), ', ');
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
     return inlineText`${allRoutesText}. Requests without a response cannot be broken down by path.`;
-  const { counts, verdict } = analysis.metrics.find(({ name }) => name === spec.name) ?? {};
-  if (counts === undefined || listCountedRoutes(counts.canary).every((route) => route === ''))
-    return inlineText`${allRoutesText}. This metric is not broken down by path.`;
+  const { state } = findMetric(rollout, spec.name);
+  const own = state?.counts && isMetricInUse(rollout, spec.name) ? { spec, metric: state, counts: state.counts } : null;
+  // A router's metric has no paths, but another source of the same requests may.
+  const other = spec.source === 'router' ? findMetricWithCounts(rollout, spec.kind) : null;
+  const shown = [own, other].find((candidate) => candidate != null && hasPaths(candidate));
+  if (shown == null) return inlineText`${allRoutesText}. This metric is not broken down by path.`;
+  const {
+    counts,
+    metric: { verdict },
+  } = shown;
   const countBadResponses = reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures;
   const routes =
-    spec.kind === 'latency'
-      ? describeSlowestRoutes(counts, getMsPerHistogramUnit(spec) ?? 0)
+    shown.spec.kind === 'latency'
+      ? describeSlowestRoutes(counts, getMsPerHistogramUnit(shown.spec) ?? 0)
       : describeWorstRoutes(counts, countBadResponses, 0.5);
   // The verdict may name the route already, with its counts at that moment.
-  if ((reason.cause === 'per-route' || verdict?.namesRoute) && routes.length <= 1) return null;
+  if (shown === own && (reason.cause === 'per-route' || verdict.namesRoute) && routes.length <= 1) return null;
   return routes.length === 0 ? inlineText`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
 };
 
@@ -242,15 +251,20 @@ const describeAssumedProbes = ({ phase }: Rollout, metric: MetricState): InlineT
   return inlineText`Up to ${formatRatio(computeAssumedProbeShare(canary))} of the canary's requests may be health probes, because the metric has no path label. If the app counts probes, they make the canary look better than it is. If it does not, add ${inlineCode('exclude-probes: false')} to its entry of ${inlineCode('metrics')}.`;
 };
 
-/** Returns the first metric of a kind that has counts by route. Only a preset's error rate has status codes. */
-const findMetricWithCounts = ({ plan, analysis }: Rollout, kind: 'counted' | 'latency'): MetricWithCounts | null => {
-  for (const spec of plan.metrics) {
-    if (spec.kind !== kind || (spec.kind === 'counted' && spec.signals === undefined)) continue;
-    const metric = analysis.metrics.find(({ name }) => name === spec.name);
+const hasPaths = ({ counts }: MetricWithCounts): boolean =>
+  listCountedRoutes(counts.canary).some((route) => route !== '');
+
+/** Returns the counts of a kind of metric, with paths if a source has them. Only request counters have status codes. */
+const findMetricWithCounts = (rollout: Rollout, kind: 'counted' | 'latency'): MetricWithCounts | null => {
+  const found: MetricWithCounts[] = [];
+  for (const spec of rollout.plan.metrics) {
+    if (spec.kind !== kind || (kind === 'counted' && spec.work !== 'requests')) continue;
+    const metric = findMetric(rollout, spec.name).state;
     const counts = metric && getReportedRouteCounts(metric);
-    if (metric !== undefined && counts !== undefined) return { spec, metric, counts };
+    if (metric !== undefined && counts !== undefined && isMetricInUse(rollout, spec.name))
+      found.push({ spec, metric, counts });
   }
-  return null;
+  return found.find(hasPaths) ?? found[0] ?? null;
 };
 
 export const renderStatusCodes = (rollout: Rollout): string | null => {

@@ -3,6 +3,7 @@
 import { isSameImage } from '../base/kube/image-name.ts';
 import { listMembers } from '../base/model/group.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import { isSecondaryMetric } from '../base/model/main-metrics.ts';
 import { getMetricTitle } from '../base/model/metric-label.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { ContainerImage } from '../base/model/plan.ts';
@@ -104,6 +105,7 @@ const describeUnanalysedMetrics = (member: Rollout, isInGroup: boolean): readonl
   // The headline already says that `promote` skipped a step.
   const lastStep = record.steps.findLast(({ verdict }) => verdict !== 'skipped') ?? record.steps.at(-1);
   for (const { name, explanation } of lastStep?.metrics.filter(isMetricUnanalysed) ?? []) {
+    if (isSecondaryMetric(member, name)) continue;
     const analysedStep = record.steps.findLast(({ metrics }) =>
       metrics.some((metric) => metric.name === name && !isMetricUnanalysed(metric)),
     );

@@ -3,12 +3,13 @@
 import { getApiGroup } from '../base/kube/objects.ts';
 import type { ObjectRef } from '../base/kube/refs.ts';
 import { hasLogsPreset, LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import { listMainMetrics } from '../base/model/main-metrics.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { getMetricLabel } from '../base/model/metric-label.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
 import type { Plan, PlannedStep } from '../base/model/plan.ts';
 import type { PlannedMetric } from '../base/model/planned-metric.ts';
-import { isMetricInUse } from '../base/model/query-value.ts';
+import { canAnswer } from '../base/model/planned-metric.ts';
 import { isAbortReason } from '../base/model/reason.ts';
 import { isControlDeployed } from '../base/model/recheck.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
@@ -73,12 +74,17 @@ export const VERIFICATION_LEVEL_TEXTS: Readonly<Record<VerificationLevel, string
 
 export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => rollout.record.steps.at(-1) ?? null;
 
-/** Lists the metrics that have a value in each step. */
+/** Logs that nobody asked for count only once they have been read. */
+export const areLogsCompared = ({ plan, record }: Rollout): boolean =>
+  hasLogsPreset(plan.analysis) || record.steps.some((step) => findStepMetric(step, LOGS_METRIC_NAME) !== null);
+
+/** Lists the metrics that get a column. Logged errors give way to an error rate, unless they ended the rollout. */
 export const listMetricNames = (rollout: Rollout): readonly string[] => {
-  const { plan } = rollout;
-  const names = plan.metrics.map(({ name }) => name).filter((name) => isMetricInUse(rollout, name));
-  const hasLogs = rollout.record.steps.some(({ metrics }) => metrics.some(({ name }) => name === LOGS_METRIC_NAME));
-  if (hasLogs || hasLogsPreset(plan.analysis)) names.push(LOGS_METRIC_NAME);
+  const metrics = listMainMetrics(rollout);
+  const names = metrics.map(({ name }) => name);
+  const hasAddedErrorRate = metrics.some((metric) => metric.origin === 'added' && canAnswer(metric, 'success'));
+  const showsLogs = !hasAddedErrorRate || rollout.reason?.metric === LOGS_METRIC_NAME;
+  if (showsLogs && areLogsCompared(rollout)) names.push(LOGS_METRIC_NAME);
   return names;
 };
 

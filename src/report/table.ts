@@ -1,3 +1,4 @@
+import { isSecondaryMetric } from '../base/model/main-metrics.ts';
 import type { PlannedStep } from '../base/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
 import { getReachedStepWeight, isStepInTrickle } from '../base/model/trickle.ts';
@@ -27,6 +28,7 @@ import { wereHangsCounted } from './harm.ts';
 import { boldText, EMPTY_INLINE_TEXT, type InlineText, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatDurationProgress, formatHoldDuration } from './numbers.ts';
+import { describeReadSources } from './sources.ts';
 import { findMostUrgentWait, findStepMetric, formatMetricName, formatStepSuffix, listMetricNames } from './subject.ts';
 
 /**
@@ -91,6 +93,8 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
     notes.push(inlineText`For latency, ${OTHER_BUCKETS_NOTE}.`);
   for (const row of withoutShownRows(listRowsBelowTable(rollout), metrics))
     blocks.push(toMarkdown(inlineText`${describeComparisonRow(row)} overall.`));
+  const sources = describeReadSources(rollout);
+  if (sources !== null) notes.push(sources);
   if (notes.length > 0) blocks.push(toMarkdown(joinInline(notes, ' ')));
   return blocks.join('\n\n');
 };
@@ -287,7 +291,7 @@ const formatStepVerdictCell = (
 ): InlineText => {
   const listMetricsWithVerdict = (kind: StepMetric['verdict']): InlineText | null => {
     const names = record.metrics
-      .filter(({ verdict }) => verdict === kind)
+      .filter(({ name, verdict }) => verdict === kind && (kind === 'failed' || !isSecondaryMetric(rollout, name)))
       .map(({ name }) => formatMetricName(rollout.plan, name));
     return names.length === 0 ? null : joinInline(names, ', ');
   };

@@ -157,16 +157,22 @@ const checkFraction = (
 const EXPLAINED_RATES =
   /^canary \S+ \(([\d,]+)\/([\d,]+)\), stable \S+ \(([\d,]+)\/([\d,]+)\)(?: slower than [\d.]+ ?\w*)?( [^.]+)?/;
 
-/** Finds the title of the share of slow requests. Each Deployment of a group has its own latency bound. */
-const findLatencyColumn = ({ summary }: RecordedRun, deployment: string): string =>
-  /latency(?: \([^)]+\))? > [\d.]+ m?s/i.exec(selectDeploymentReport(summary, deployment))?.[0] ?? '';
+/** Finds the title of a metric's share of slow requests. Each source and each Deployment has its own latency bound. */
+const findLatencyColumn = ({ summary }: RecordedRun, deployment: string, metric: string): string => {
+  const titles: string[] =
+    selectDeploymentReport(summary, deployment).match(/latency(?: \([^)]+\))? > [\d.]+ m?s/gi) ?? [];
+  const source = `(${metric.split(':')[0]})`;
+  return titles.find((title) => title.includes(source)) ?? titles.find((title) => !title.includes('(')) ?? '';
+};
 
 /** A preset's quantile is interpolated only in a bucket whose ends are at most this far apart. */
 const MAX_BUCKET_RATIO = 2.6;
 
 /** A preset's latency in the step table is not in `result`, so it is compared with the step's requests. */
 const checkPrintedLatency = (run: RecordedRun, deployment: string, index: number, sent: RequestsByRole): string[] => {
-  const column = readStepTable(run.summary, deployment).find(({ title }) => /^Latency( p99|, mean)$/.test(title));
+  const column = readStepTable(run.summary, deployment).find(({ title }) =>
+    /^Latency( \(.+\))?( p99|, mean)$/.test(title),
+  );
   return ROLES.flatMap((role) => {
     const figure = column?.steps[index]?.[role] ?? '';
     const ms = parseCount(/^([\d.,]+) ms$/.exec(figure)?.[1]);
@@ -279,7 +285,9 @@ const checkStep = (
   // A router that applies the weight late lowers the share, so a fault says how late it was.
   const timing = `first canary request after ${firstAt - (confirmation?.at ?? start)} ms, step ended ${to - firstAt} ms later`;
   return [
-    ...step.metrics.flatMap((metric) => checkStepMetric(run, findLatencyColumn(run, deployment), step, metric, sent)),
+    ...step.metrics.flatMap((metric) =>
+      checkStepMetric(run, findLatencyColumn(run, deployment, metric.name), step, metric, sent),
+    ),
     ...(sent === null ? [] : checkPrintedLatency(run, deployment, index, sent.inStep)),
     ...checkObservedShare(step, select(firstAt, end)).map((fault) => `${fault} (${timing})`),
   ];

@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import type { KubeObject } from '../../src/base/kube/objects.ts';
 import { formatWorkflowExpression } from '../../src/config/inputs/input-definition.ts';
-import { tellsMoreThanRouter } from '../../src/front-ends/cli/init/choose-metrics.ts';
 import { withLastAppliedAnnotation } from '../../src/releases/whole-release/objects/apply.ts';
 import { inShop, type Shop, type StepInputs } from '../acceptance/harness/shop.ts';
 import {
@@ -275,7 +274,7 @@ describe('init for manifests', () => {
 
 describe('init chooses metrics', () => {
   test(
-    "init prefers the app's metrics to Traefik's, and names those in a comment",
+    "init keeps both Traefik's metrics and the app's",
     inShop({}, async (shop) => {
       const labels = { service: 'shop-checkout-http-80@kubernetesgateway', protocol: 'http', code: '200' };
       shop.prometheus.set({ __name__: 'traefik_service_requests_total', ...labels }, 100);
@@ -283,22 +282,12 @@ describe('init chooses metrics', () => {
       await shop.measured();
       const { init, read } = openInitRepository(shop, {});
 
-      await init({}, WITH_METRICS);
+      const { output } = await init({}, WITH_METRICS);
 
-      expect(parse(read('canary.yml')).metrics).toEqual([{ preset: 'http' }]);
-      expect(read('canary.yml')).toMatch(/#.*preset: traefik/);
+      expect(parse(read('canary.yml')).metrics).toEqual([{ preset: 'auto' }]);
+      expect(output).toMatch(/Sources: .*router.*app/);
     }),
   );
-
-  test.each([
-    { hasLatency: false },
-    { findingRuleIds: ['counter-several-workers'] },
-    { findingRuleIds: ['metrics-low-traffic'] },
-  ])("the router's metrics stay if the app's have %j", (flaw) => {
-    const router = { hasData: true, preset: 'traefik', hasLatency: true, findingRuleIds: [] } as const;
-
-    expect(tellsMoreThanRouter({ ...router, preset: 'http', ...flaw }, router)).toBe(false);
-  });
 
   test(
     'without request metrics, init uses the logs unless --load is given',

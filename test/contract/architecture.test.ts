@@ -316,6 +316,15 @@ describe('imports', () => {
     ).toEqual([]);
   });
 
+  test('the rollout and the reports read planned metrics, and never the entries of the input', () => {
+    const files = sources.filter((file) => /^src\/(core|report)\//.test(file));
+
+    // Pre-flight binds the queries of entries that it has not resolved yet.
+    expect(
+      files.filter((file) => /\b(Metric|Evidence|Counted|Latency|Measured)Spec\b/.test(readRepositoryFile(file))),
+    ).toEqual(['src/core/rollout/reconciler/sampling.ts']);
+  });
+
   test('src/ has no import cycle, including type imports', () => {
     expect(findImportCycle(importsByFile)).toBeNull();
   });

@@ -1,7 +1,7 @@
 /** The causes of `analysed: false`, with their text. They appear in `result`, so none is ever renamed. */
 export const NOT_ANALYSED_TEXTS = {
   'skip-analysis': '`skip-analysis` is set',
-  'no-metrics': 'no metrics are configured',
+  'no-metrics': 'no metrics were found',
   'dry-run': 'the analysis is a dry run',
   'blind-metrics': 'no metric can stop the canary',
   'no-data': 'too little data',

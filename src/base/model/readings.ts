@@ -23,6 +23,8 @@ export interface ScrapeReading {
    */
   readonly failures: readonly number[];
   readonly counts: RouteCounts;
+  /** The requests that the series counted, including probes and scrapes. */
+  readonly rawRequests?: number;
   /** The successes that were subtracted as probes, although they may have been users. */
   readonly assumedProbes?: Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;
 }

@@ -171,7 +171,7 @@ const METRIC_SCHEMA = z
         )
         .optional(),
       'exclude-probes': buildBooleanSchema()
-        .describe('For presets, exclude probes and scrapes from user traffic. Default: true.')
+        .describe('Exclude probes and scrapes from user traffic. Default: true.')
         .optional(),
       ceiling: buildRatioSchema()
         .describe(

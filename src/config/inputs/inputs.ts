@@ -121,7 +121,9 @@ const INPUT_TABLE = [
         name: 'metrics',
         type: 'yaml',
         example: '- preset: auto',
-        description: 'The metrics that canary analysis compares between canary and stable.',
+        description: 'The metrics that the canary must pass.',
+        details:
+          "Without it, the run reads every source that it can reach: the router's and the app's metrics, and the pods' logs.",
       }),
     ],
   },

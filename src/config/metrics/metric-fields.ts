@@ -59,8 +59,8 @@ const DEFINING_KEYS: Readonly<Record<MetricKind, readonly string[]>> = {
 const ERROR_RATE_LIMIT_KEYS = ['ceiling', 'floor', 'slo', 'burn-rate'];
 /** The optional keys that are valid only for certain kinds of metric. Any other optional key is valid for all kinds. */
 const OPTION_KEYS_BY_KIND: Readonly<Record<MetricKind, readonly string[]>> = {
-  counted: [...ERROR_RATE_LIMIT_KEYS, 'unanswered'],
-  latency: [...ERROR_RATE_LIMIT_KEYS, 'bound', 'unit', 'unanswered'],
+  counted: [...ERROR_RATE_LIMIT_KEYS, ...QUERY_SIGNALS],
+  latency: [...ERROR_RATE_LIMIT_KEYS, 'bound', 'unit', ...QUERY_SIGNALS],
   measured: [
     'min',
     'max',

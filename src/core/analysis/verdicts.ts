@@ -6,6 +6,7 @@ export { UPPER_BOUND_MULTIPLES } from './comparison/evidence.ts';
 export { assessFullLoad } from './comparison/full-load-responses.ts';
 export { withMetricVerdicts } from './comparison/metric-verdict.ts';
 export { hasFailureRatioRisen } from './comparison/poisson.ts';
-export { isTrickleOver, MAX_TRICKLE_MS } from './comparison/trickle.ts';
+export { getTrickleDeadlineMs, isTrickleOver } from './comparison/trickle.ts';
+export { seemsTotalLower } from './comparison/unanswered.ts';
 export { getMetricCalibration, MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from './comparison/verdict.ts';
 export { hasNonZeroWeight } from './thresholds/threshold.ts';

@@ -1,10 +1,11 @@
 // Builds the report section that draws the weights and the main metrics of both versions over time.
 
+import { listMainMetrics } from '../../base/model/main-metrics.ts';
 import type { MetricState } from '../../base/model/metric.ts';
 import { getMetricLabel, isOnlyPresetMetricOfKind } from '../../base/model/metric-label.ts';
 import type { PlannedLatency, PlannedMetric } from '../../base/model/planned-metric.ts';
 import type { QueryGate, ValueUnit } from '../../base/model/query-gate.ts';
-import { getQueryScope, isMetricInUse } from '../../base/model/query-value.ts';
+import { getQueryScope } from '../../base/model/query-value.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { TimelineSlot } from '../../base/model/timeline.ts';
 import { formatNumber, formatTime } from '../../base/util/format.ts';
@@ -98,7 +99,7 @@ const selectQuantity = (specs: readonly PlannedMetric[], spec: PlannedMetric, st
 const listMetricCharts = (rollout: Rollout, axis: ChartTimeAxis): readonly MetricChart[] => {
   const { plan, analysis } = rollout;
   const charts: MetricChart[] = [];
-  for (const spec of plan.metrics.filter(({ name }) => isMetricInUse(rollout, name))) {
+  for (const spec of listMainMetrics(rollout)) {
     const state = analysis.metrics.find(({ name }) => name === spec.name);
     if (state?.timeline === undefined) continue;
     const { label, getValue, thresholds = [], isNear100Percent = false } = selectQuantity(plan.metrics, spec, state);

@@ -2,7 +2,7 @@
 
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import type { PlannedCounter, PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -77,6 +77,12 @@ const computeVerdict = (
   return verdict;
 };
 
+/** Every success in shared counters did happen, so a long silence still shows that the trickle is not answered. */
+const judgeUnusableMetric = (rollout: Rollout, spec: PlannedMetric | undefined, metric: MetricState): MetricVerdict => {
+  const silence = spec === undefined || spec.kind === 'measured' ? null : checkTrickleIsAnswered(rollout, spec, metric);
+  return pickWorseVerdict(judgeSharedCounters(rollout, metric), silence);
+};
+
 /** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
 export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, step } = rollout;
@@ -109,7 +115,8 @@ export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => 
   });
   const comparisons = new Map(analyseMetrics(inputs, context).map((verdict, index) => [inputs[index]?.spec, verdict]));
   return metrics.map((metric) => {
-    if (!isMetricInUse(rollout, metric.name)) return { ...metric, verdict: judgeSharedCounters(rollout, metric) };
+    if (!isMetricInUse(rollout, metric.name))
+      return { ...metric, verdict: judgeUnusableMetric(rollout, findSpec(metric), metric) };
     const spec = getCountedSpec(metric);
     const comparison =
       spec !== undefined && spec.judge !== 'comparison'

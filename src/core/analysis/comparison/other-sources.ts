@@ -57,7 +57,7 @@ export const judgeSharedCounters = (rollout: Rollout, metric: MetricState): Metr
       `the canary fails far more requests than stable. The rate is unknown, because ${SHARED_COUNTERS}`,
     );
   // Pre-flight rejects this too, if stable is old enough to show it.
-  if (metric.quality.stable === 'unusable' && spec.onNoData !== 'ignore')
+  if (metric.quality.stable !== 'complete' && spec.onNoData !== 'ignore')
     return buildFailure('shared-counters', `${SHARED_COUNTERS}, and no other source counts the requests`);
   return ignored;
 };

@@ -2,6 +2,7 @@
 // is broken. Any smaller fault is left to the first weight, at which a pod's first requests count for little.
 
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { Plan } from '../../../base/model/plan.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { isDetectingHangs, isFromPreset } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse } from '../../../base/model/query-value.ts';
@@ -11,6 +12,7 @@ import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { STALLED_LATENCY_FACTOR } from '../control/harm.ts';
 import { canRunControl } from '../control/plan.ts';
+import { mayCanaryHaveWorkers } from '../counting/quality.ts';
 import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES, sumSuccesses } from '../counting/trickle-successes.ts';
 import { listPodHistories } from '../warm-up/pod-history.ts';
 import { computeRelativeLatency } from '../warm-up/trend.ts';
@@ -26,8 +28,11 @@ export const BROKEN_CANARY = { successShare: 0.75, failures: 5 } as const;
  * seconds to apply a confirmed weight.
  */
 const SILENCE = { successes: 2, ms: 30_000, logOdds: Math.log(1_000) } as const;
+/** One of four workers may serve the whole trickle. This many scrapes miss it in 1% of releases. */
+const SCRAPES_TO_REACH_EACH_WORKER = 16;
+
 /** A trickle that has shown nothing clear after this time gives way to the first weight. */
-export const MAX_TRICKLE_MS: Ms = 90_000;
+const MAX_TRICKLE_MS: Ms = 90_000;
 
 /** `isProven` is false while the failures may be only those of a pod's first requests. */
 const assessBrokenCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState) => {
@@ -45,12 +50,24 @@ const assessBrokenCanary = (rollout: Rollout, spec: PlannedCounter, metric: Metr
   return { looksBroken, isProven: looksBroken && own.requests - own.successes >= minFailures };
 };
 
+/** A thin trickle may need all its time although no data is missing, so a short `no-data-timeout` must not end it. */
+export const getTrickleDeadlineMs = ({ timings }: Plan): Ms =>
+  Math.max(timings.noDataTimeoutMs, MAX_TRICKLE_MS + 2 * timings.counterIntervalMs);
+
+/** True while the canary's scrapes may have reached only workers that the router sends no request. */
+const mayScrapesMissWorker = ({ plan }: Rollout, spec: PlannedCounter, metric: MetricState, scrapedMs: Ms): boolean => {
+  const { counterIntervalMs, noDataTimeoutMs } = plan.timings;
+  // The silence must count before the stage's deadline.
+  const maxMs = Math.min(SCRAPES_TO_REACH_EACH_WORKER * counterIntervalMs, noDataTimeoutMs - 2 * counterIntervalMs);
+  return (spec.source === 'app' || spec.source === 'pods') && scrapedMs < maxMs && mayCanaryHaveWorkers(metric);
+};
+
 /** An added source never runs into the trickle's deadline, and is not awaited once its scrapes have stopped. */
 const hasAddedSourceHadItsTime = ({ plan, stage }: Rollout, metric: MetricState, scrapedMs: Ms, now: Ms): boolean => {
   const { counterIntervalMs } = plan.timings;
   const elapsedMs = now - stage.since;
   const hasStopped = metric.noDataSince !== null && elapsedMs - scrapedMs >= 2 * counterIntervalMs;
-  return hasStopped || elapsedMs >= MAX_TRICKLE_MS + counterIntervalMs;
+  return hasStopped || elapsedMs >= getTrickleDeadlineMs(plan) - counterIntervalMs;
 };
 
 /** True once a scrape has shown that the canary answers, or that a longer trickle would show nothing. */
@@ -59,16 +76,14 @@ export const isTrickleOver = (rollout: Rollout, now: Ms): boolean => {
   for (const spec of rollout.plan.metrics) {
     const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (spec.kind === 'measured' || spec.dryRun || metric === undefined) continue;
-    if (!isMetricInUse(rollout, spec.name)) {
-      if (spec.name === rollout.plan.trickle?.metric) return true;
-      continue;
-    }
-    looksBroken ||= assessBrokenCanary(rollout, spec, metric).looksBroken;
+    if (isMetricInUse(rollout, spec.name)) looksBroken ||= assessBrokenCanary(rollout, spec, metric).looksBroken;
     if (spec.name !== rollout.plan.trickle?.metric) continue;
     const { successes, scrapedMs, hasSeries } = countTrickleSuccesses(rollout, spec, metric, rollout.stage.since);
     if (spec.origin === 'added' && hasAddedSourceHadItsTime(rollout, metric, scrapedMs, now)) return true;
+    const isInDoubt =
+      !hasSeries || (successes <= SILENCE.successes && mayScrapesMissWorker(rollout, spec, metric, scrapedMs));
     const mayProveSilence =
-      !hasSeries && metric.quality.stable === 'complete' && canRunControl(rollout, spec, 'silence');
+      isInDoubt && metric.quality.stable === 'complete' && canRunControl(rollout, spec, 'silence');
     if (scrapedMs >= MAX_TRICKLE_MS && !mayProveSilence) return true;
     isAnswered = successes >= MIN_TRICKLE_SUCCESSES;
   }
@@ -102,8 +117,8 @@ export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
   if (requests - withProbes >= expected / 4)
     return buildFailure('client-errors', `hardly any of the canary's ${formatCount(requests)} requests succeeded`);
   // If worker processes share a metrics port, every scrape may have missed the one that served the trickle.
-  // A drop on the canary alone is no excuse, because a hang can make its process restart.
-  if (metric.quality.stable !== 'complete') return null;
+  // A drop on the canary alone only delays the verdict, because a hang can make its process restart.
+  if (metric.quality.stable !== 'complete' || mayScrapesMissWorker(rollout, spec, metric, scrapedMs)) return null;
   const period = `${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
   const causes = hasSeries ? 'or fail before it counts a request' : 'or its metrics may have been renamed';
   return buildFailure('no-users', `the canary served no user requests for ${period}. It may hang, ${causes}`);

@@ -11,6 +11,7 @@ import { groupByPod } from '../service/history.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
 import { withoutRequestsCountedAhead, withZeroStartOfSeriesCountedAhead } from './counted-ahead.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';
+import type { Increment } from './increments.ts';
 import {
   type CounterDecrease,
   type CounterDecreasesByPod,
@@ -22,6 +23,7 @@ import {
   findCounterDrops,
   getPodFirstSeenTime,
   resumeRestartedCounters,
+  sumIncrements,
 } from './increments.ts';
 import type { NewSeriesOptions } from './new-series.ts';
 import { getLastPointTime } from './new-series.ts';
@@ -133,7 +135,7 @@ export const countVersionRequests = (
     series,
     isHistogram: kind === 'buckets',
   };
-  const users = withoutGeneratedLoad(converted.readings, progress.cursors, load);
+  const users = withoutGeneratedLoad(withRawRequests(converted.readings, increments[0] ?? []), progress.cursors, load);
   const { readings, cursors, assumedScrapes } = withoutProbeRequests(users.readings, users.cursors, options);
   const scrapes = listLatestScrapeTimes(series, options.scrapeMs);
   // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
@@ -162,6 +164,18 @@ export const countVersionRequests = (
     }),
     podsWithCounterDrop: listPodsWithDecrease(decreasesByPod, 'drop'),
   };
+};
+
+const withRawRequests = (
+  readings: readonly ScrapeReading[],
+  increments: readonly Increment[],
+): readonly ScrapeReading[] => {
+  const toKey = ({ pod, to }: Pick<ScrapeReading, 'pod' | 'to'>): string => `${to} ${pod}`;
+  const incrementsByScrape = Map.groupBy(increments, toKey);
+  return readings.map((reading) => ({
+    ...reading,
+    rawRequests: sumIncrements(incrementsByScrape.get(toKey(reading)) ?? []),
+  }));
 };
 
 const listPodsWithDecrease = (decreases: CounterDecreasesByPod, kind: CounterDecrease): readonly string[] =>

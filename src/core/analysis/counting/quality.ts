@@ -3,8 +3,9 @@
 import type { CountQuality } from '../../../base/model/count-quality.ts';
 import { pickLowestQuality } from '../../../base/model/count-quality.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
-import { maxBy } from '../../../base/util/sums.ts';
+import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import { groupByPod } from '../service/history.ts';
 import { listRequestSeries } from './new-series.ts';
 
@@ -71,4 +72,20 @@ export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: b
   });
   if (areManyShared(pods)) return { ...metric, busiestPoints, quality: lowerTo('unusable') };
   return { ...metric, busiestPoints, quality: lowerTo(hasDrop ? 'sample' : 'complete') };
+};
+
+/** A single process counts all of its probes, and those before its first scrape too. */
+const MIN_SHARE_OF_PROBES = 0.75;
+
+const measureProbesPerMs = (scrapes: readonly ScrapeReading[]): number =>
+  sumBy(scrapes, ({ requests, rawRequests = requests }) => rawRequests - requests) /
+  sumBy(scrapes, ({ from, to }) => to - from);
+
+/**
+ * True if the canary's scrapes may each show only one of several workers. Its counters have fallen, or they have fewer
+ * probes than stable's pods get. A ready pod has answered its probes, so the other workers must have counted them.
+ */
+export const mayCanaryHaveWorkers = ({ quality, recentScrapes }: MetricState): boolean => {
+  const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
+  return quality.canary !== 'complete' || measureProbesPerMs(canary) < MIN_SHARE_OF_PROBES * measureProbesPerMs(stable);
 };

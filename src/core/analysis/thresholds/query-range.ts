@@ -1,12 +1,8 @@
 // Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary, a
 // control, stable before its update, or an incident from before the canary existed.
 
-import {
-  hasRelativeThreshold,
-  isPromqlMetric,
-  type MeasuredSpec,
-  type MetricSpec,
-} from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold, isPromqlMetric } from '../../../base/model/metric-spec.ts';
+import type { PlannedMetric, PlannedQuery } from '../../../base/model/planned-metric.ts';
 import { findLastControlEnd } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, ShortenedQuery } from '../../../base/model/sample.ts';
@@ -23,22 +19,22 @@ import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units
 import { getVersionUnderTest } from '../counting/metric-state.ts';
 import { classifyTotal } from './totals.ts';
 
-export const parseMetricPromql = (spec: MeasuredSpec): Expression | null =>
+export const parseMetricPromql = (spec: PlannedQuery): Expression | null =>
   isPromqlMetric(spec) ? parsePromql(spec.query) : null;
 
 /** True for a total that is only compared with stable's. It is scaled to the weight, so it must cover no other weight. */
-export const isRelativeTotal = (spec: MeasuredSpec): boolean =>
+export const isRelativeTotal = (spec: PlannedQuery): boolean =>
   spec.min === null && spec.max === null && classifyTotal(parseMetricPromql(spec)) !== null;
 
 /** True if a metric's limit depends on the number of the canary's pods, which must then stay the same during a step. */
-export const isScaledByPods = (spec: MetricSpec): boolean =>
+export const isScaledByPods = (spec: PlannedMetric): boolean =>
   spec.kind === 'measured' && hasRelativeThreshold(spec) && classifyTotal(parseMetricPromql(spec)) !== null;
 
-const listFixedRanges = (spec: MeasuredSpec): readonly RangeSelector[] =>
+const listFixedRanges = (spec: PlannedQuery): readonly RangeSelector[] =>
   listCanaryOrStableRangeSelectors(parseMetricPromql(spec)).filter(({ durationMs }) => durationMs > 0);
 
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
-const findEarliestQueryRangeStart = (rollout: Rollout, spec: MeasuredSpec, version: VersionRole): Ms | null => {
+const findEarliestQueryRangeStart = (rollout: Rollout, spec: PlannedQuery, version: VersionRole): Ms | null => {
   const expression = parseMetricPromql(spec);
   const rangeSelectors = listFixedRanges(spec);
   if (comparesDifferentRanges(expression)) return null;
@@ -55,7 +51,7 @@ const findEarliestQueryRangeStart = (rollout: Rollout, spec: MeasuredSpec, versi
  */
 export const shortenQueryRanges = (
   rollout: Rollout,
-  spec: MeasuredSpec,
+  spec: PlannedQuery,
   version: VersionRole,
   now: Ms,
 ): ShortenedQuery | null => {
@@ -81,7 +77,7 @@ export const shortenQueryRanges = (
  */
 export const meetsProratedMinimum = (
   rollout: Rollout,
-  spec: MeasuredSpec,
+  spec: PlannedQuery,
   value: number,
   isShortened: boolean,
   now: Ms,

@@ -1,6 +1,7 @@
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import { hasRelativeThreshold, isPromqlMetric, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import { hasRelativeThreshold, isPromqlMetric } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
+import type { PlannedQuery } from '../../../base/model/planned-metric.ts';
 import type { QueryGate } from '../../../base/model/query-gate.ts';
 import { formatQueryValue } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -105,7 +106,7 @@ const TERMINATION_GRACE_MS: Ms = 30_000;
  * Explains why a query for the updated stable may still include the old version's data, or returns null. This can
  * happen because stable keeps its name across the update.
  */
-const explainOldVersionInQuery = ({ plan, stage }: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
+const explainOldVersionInQuery = ({ plan, stage }: Rollout, spec: PlannedQuery, now: Ms): string | null => {
   const expression = parseMetricPromql(spec);
   if (!isPromqlMetric(spec) || findPlaceholders(spec.query).some(({ name }) => name === 'pods')) return null;
   const lookback = classifyQueryLookback(spec.query);
@@ -125,7 +126,7 @@ const explainOldVersionInQuery = ({ plan, stage }: Rollout, spec: MeasuredSpec, 
  * old version was also outside the thresholds, and the query still includes its data. This happens when the release is
  * a fix.
  */
-export const explainBreachCausedByOldVersion = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
+export const explainBreachCausedByOldVersion = (rollout: Rollout, spec: PlannedQuery, now: Ms): string | null => {
   const lastResult = rollout.record.steps
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);

@@ -1,8 +1,9 @@
 // A total such as `sum(rate(cpu[1m]))` follows a version's share of the traffic or of the pods, so two equal versions
 // have different values. A relative threshold must allow for that.
 
-import { isPromqlMetric, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import { isPromqlMetric } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
+import type { PlannedQuery } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { toLinearForm, toUnguardedLinearForm } from '../../../base/promql/arithmetic.ts';
 import {
@@ -153,7 +154,7 @@ export const computeReferenceScale = (
  * True if a total passed `max-increase` at the last weight only because its scale is not known. A vendor's query is
  * not scaled at all.
  */
-export const isTotalInDoubt = (rollout: Rollout, spec: MeasuredSpec): boolean => {
+export const isTotalInDoubt = (rollout: Rollout, spec: PlannedQuery): boolean => {
   const expression = isPromqlMetric(spec) ? parsePromql(spec.query) : null;
   const isUnparsedSum = expression === null && /\bsum/i.test(spec.query) && !/\/\s*\(*\s*sum/i.test(spec.query);
   const kind = isUnparsedSum ? 'total' : classifyTotal(expression);

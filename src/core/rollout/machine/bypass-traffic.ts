@@ -1,3 +1,4 @@
+import { areCountsComplete } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
@@ -11,6 +12,7 @@ import { formatNumber, formatWeight } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../base/util/units.ts';
 import { listRequestSeries, withoutProbesInHistory } from '../../analysis/history.ts';
 import { sumCounterIncreases } from '../../analysis/samples.ts';
+import { seemsTotalLower } from '../../analysis/verdicts.ts';
 
 /** The measured rate of requests that reach stable without passing through the route. */
 export interface BypassTraffic {
@@ -132,7 +134,9 @@ const estimateRequestRateBypassingRoute = (
  * Returns the traffic that bypassed the route. Returns null if none was seen, if no metric counts requests, or if it
  * cannot be told from sessions that the route keeps on stable.
  */
-export const findBypassTraffic = ({ plan, analysis: { bypassedRequests }, record }: Rollout): BypassTraffic | null => {
+export const findBypassTraffic = (rollout: Rollout): BypassTraffic | null => {
+  const { plan, record } = rollout;
+  const { bypassedRequests, metrics } = rollout.analysis;
   if (plan.capabilities.splitUnit === 'pods') return null;
   if (bypassedRequests !== null) {
     if (bypassedRequests.requests < MIN_BYPASS_REQUESTS || doSessionsStayOnStable(plan.target, ALL_TRAFFIC))
@@ -141,6 +145,9 @@ export const findBypassTraffic = ({ plan, analysis: { bypassedRequests }, record
   }
   const lastPassedStep = record.steps.findLast(({ verdict }) => verdict === 'passed');
   if (lastPassedStep === undefined || doSessionsStayOnStable(plan.target, lastPassedStep.weight)) return null;
+  // The canary's share is also low if it loses requests. They bypassed the route only if stable's count has them.
+  const metric = metrics.find(({ name }) => name === findRequestCountMetric(plan)?.name);
+  if (metric === undefined || !areCountsComplete(metric) || seemsTotalLower(rollout, metric)) return null;
   const perSecond = estimateRequestRateBypassingRoute(plan, lastPassedStep);
   return perSecond === 0 ? null : { perSecond, measuredAtWeight: lastPassedStep.weight };
 };

@@ -1,9 +1,10 @@
+import { isSecondaryMetric } from '../../../base/model/main-metrics.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { getMetricTitle } from '../../../base/model/metric-label.ts';
 import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { findQueryGate } from '../../../base/model/planned-metric.ts';
 import type { QueryGate } from '../../../base/model/query-gate.ts';
-import { formatQueryValue, getQueryScope, isMetricInUse } from '../../../base/model/query-value.ts';
+import { formatQueryValue, getQueryScope } from '../../../base/model/query-value.ts';
 import {
   computeAssumedProbeShare,
   getReportedRouteCounts,
@@ -22,7 +23,7 @@ import { toStepMetric } from './steps.ts';
 export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
   [
     ...rollout.analysis.metrics
-      .filter(({ name }) => isMetricInUse(rollout, name))
+      .filter(({ name }) => !isSecondaryMetric(rollout, name))
       .map((state) => describeMetricState(rollout, state, now)),
     describeLoadErrorRates(rollout),
     describeStepLogErrors(rollout),

@@ -59,14 +59,21 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
     verdict,
     endedAt: verdict === 'running' ? null : now,
     metrics: [
-      ...rollout.analysis.metrics
-        .filter(({ name }) => isMetricInUse(rollout, name))
-        .map((metric) => toStepMetric(rollout, metric)),
+      ...rollout.analysis.metrics.map((metric) => toStepMetric(rollout, metric)),
       ...listLogsStepMetrics(rollout),
     ],
   };
-  return updateRollout(rollout, { record: { steps: [...rollout.record.steps.slice(0, -1), updatedRecord] } });
+  const earlierSteps = rollout.record.steps.slice(0, -1).map((step) => withoutUnusableMetrics(rollout, step));
+  return updateRollout(rollout, {
+    record: { steps: [...earlierSteps, withoutUnusableMetrics(rollout, updatedRecord)] },
+  });
 };
+
+/** Counters that turn out to be shared were wrong in the earlier steps too. */
+const withoutUnusableMetrics = (rollout: Rollout, step: StepRecord): StepRecord => ({
+  ...step,
+  metrics: step.metrics.filter(({ name }) => isMetricInUse(rollout, name)),
+});
 
 /** The trickle's time counts towards its step. The step's own weight still gets at least half of the interval. */
 const recordTrickle = (rollout: Rollout, record: StepRecord, now: Ms): Partial<StepRecord> => {
@@ -82,8 +89,11 @@ const recordTrickle = (rollout: Rollout, record: StepRecord, now: Ms): Partial<S
  * saved verdict is `passed`, because the rollout continued, but no report may show it as passed. A step with `load`
  * counts as analysed.
  */
-export const hasStepPassedWithoutData = ({ checks }: Rollout, { verdict, metrics }: StepRecord): boolean =>
-  verdict === 'passed' && checks.load?.answeredAt == null && metrics.length > 0 && !metrics.some(hasConclusiveVerdict);
+export const hasStepPassedWithoutData = ({ plan, checks }: Rollout, { verdict, metrics }: StepRecord): boolean =>
+  verdict === 'passed' &&
+  checks.load?.answeredAt == null &&
+  plan.metrics.length + metrics.length > 0 &&
+  !metrics.some(hasConclusiveVerdict);
 
 /** True for a step that ended without an analysis of its requests, for lack of data or because there are no metrics. */
 export const hasStepEndedUnanalysed = (rollout: Rollout, step: StepRecord): boolean =>

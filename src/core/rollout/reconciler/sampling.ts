@@ -108,11 +108,11 @@ const shouldAwaitScrapeTarget = (
 
 const withRolloutQueryOptions = (
   query: BoundQuery,
-  spec: MetricSpec,
   fillPlaceholders: (text: string) => string,
   during: SamplingContext | undefined,
 ): BoundQuery => {
-  if (during === undefined || query.kind !== 'measured' || spec.kind !== 'measured') return query;
+  const spec = during?.rollout.plan.metrics.find(({ name }) => name === query.metric);
+  if (during === undefined || query.kind !== 'measured' || spec?.kind !== 'measured') return query;
   const cut =
     during.hasJoinedLate === true ? null : shortenQueryRanges(during.rollout, spec, query.version, during.now);
   return {
@@ -207,7 +207,7 @@ export const bindMetricQueries = (
       spec,
       fillPlaceholders,
     );
-    return withRolloutQueryOptions(query, spec, fillPlaceholders, options.samplingContext);
+    return withRolloutQueryOptions(query, fillPlaceholders, options.samplingContext);
   };
   const queries = metrics.flatMap((spec) =>
     (options.versions ?? VERSIONS).map((version) => bindToVersion(spec, version)),

@@ -1,7 +1,6 @@
-// Chooses the metrics provider and the preset for one Deployment, or a substitute if it has no request metrics.
+// Chooses the metrics provider for one Deployment, or a substitute if it has no request metrics.
 import { stringify } from 'yaml';
 import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
-import { PRESETS } from '../../../adapters/providers/presets/index.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { LOGS_PRESET } from '../../../base/model/logs.ts';
@@ -12,7 +11,6 @@ import { promptForChoice, promptForText } from './choose.ts';
 import type { CommentedInputs, InitInputValues } from './files.ts';
 import {
   discoverPrometheusAddresses,
-  type FoundMetrics,
   listStableJobCounters,
   type MetricsProbeResult,
   probeStableMetrics,
@@ -21,50 +19,11 @@ import { buildPreflightInputForInit } from './parse-flags.ts';
 import { printDiscoveredValue } from './print-discovery.ts';
 import type { StopReason } from './shared.ts';
 
-type ProbeMetrics = (extraValues: InitInputValues, presets?: typeof PRESETS) => Promise<MetricsProbeResult>;
-
 const METRICS_PROVIDER_INPUTS = ['prometheus', 'scrape', 'scrape-router', 'store'];
-/** A mesh counts beside each pod and has fine latency buckets, so the app's own metrics add little. */
-const MESH_PRESETS = ['istio', 'linkerd', 'consul'];
-const APP_PRESETS = PRESETS.filter(({ kind }) => kind === 'application');
 const POD_SCRAPE: InitInputValues = { scrape: 'auto' };
 const NO_INPUTS: CommentedInputs = { values: {}, comments: {} };
 
 const toPresetInput = (name: string): InitInputValues => ({ metrics: `- preset: ${name}` });
-
-/** The app's metrics tell pods and paths apart. They win unless they lack something that the router's have. */
-export const tellsMoreThanRouter = (app: FoundMetrics, router: FoundMetrics): boolean => {
-  if (router.hasLatency && !app.hasLatency) return false;
-  return !['counter-several-workers', 'metrics-low-traffic'].some(
-    (rule) => app.findingRuleIds.includes(rule) && !router.findingRuleIds.includes(rule),
-  );
-};
-
-/**
- * `preset: auto` names its metrics after the preset that it detected. Metrics from the app's own counter can have such
- * a name too, so a preset is only written to the config if it returns data.
- */
-const confirmPreset = async (probe: ProbeMetrics, { preset }: FoundMetrics): Promise<string | null> =>
-  preset !== null && (await probe(toPresetInput(preset))).hasData ? preset : null;
-
-const choosePreset = async (cli: CliContext, probe: ProbeMetrics, found: FoundMetrics): Promise<CommentedInputs> => {
-  const preset = (await confirmPreset(probe, found)) ?? 'auto';
-  if (PRESETS.some(({ name, kind }) => name === preset && kind === 'router') && !MESH_PRESETS.includes(preset)) {
-    const app = await probe(toPresetInput('auto'), APP_PRESETS);
-    const appPreset = app.hasData && tellsMoreThanRouter(app, found) ? await confirmPreset(probe, app) : null;
-    if (appPreset !== null) {
-      printDiscoveredValue(
-        cli,
-        'Preset',
-        `${appPreset}, the app's own metrics, which have more detail than ${preset}'s`,
-      );
-      const comment = `The app's own metrics. To also count failures that never reach a pod, add \`- preset: ${preset}\`.`;
-      return { values: toPresetInput(appPreset), comments: { metrics: comment } };
-    }
-  }
-  printDiscoveredValue(cli, 'Preset', preset);
-  return { values: toPresetInput(preset), comments: {} };
-};
 
 /** `load` sends requests to production, so it is used only if the user chooses it. */
 const chooseSubstitute = async (
@@ -199,11 +158,9 @@ export const chooseMetrics = async (
   if (cli.options['withoutMetrics'] === true) return ok(NO_INPUTS);
   const givenProvider = METRICS_PROVIDER_INPUTS.find((name) => name in values);
   const isChosenByUser = givenProvider !== undefined || 'metrics' in values;
-  const probe: ProbeMetrics = async (extraValues, presets = PRESETS) => {
+  const probe = async (extraValues: InitInputValues): Promise<MetricsProbeResult> => {
     const input = await buildPreflightInputForInit(cli, { ...values, ...extraValues }, cluster);
-    return input.ok
-      ? probeStableMetrics({ ...input.value, presets })
-      : { hasData: false, why: 'The metrics are invalid.' };
+    return input.ok ? probeStableMetrics(input.value) : { hasData: false, why: 'The metrics are invalid.' };
   };
   const metrics = 'metrics' in values ? {} : toPresetInput('auto');
   const probeProvider = async (provider: InitInputValues) => ({
@@ -252,6 +209,11 @@ export const chooseMetrics = async (
 
   if (candidates.some(({ hasData }) => hasData)) candidates = candidates.filter(({ hasData }) => hasData);
   else if (!isChosenByUser) {
+    const unasked = 'load' in values ? null : await probe({});
+    if (unasked?.hasData) {
+      printDiscoveredValue(cli, 'Sources', `${unasked.sources}, which needs no \`metrics\``);
+      return ok({ values: toRequireAnalysisInput(values, deployment), comments: {} });
+    }
     const places = candidates.map(({ provider }) => provider['prometheus'] ?? 'its pods').join(' or ');
     const why =
       places === '' ? 'Found no Prometheus.' : `Found no request metrics for ${values['deployment']} in ${places}.`;
@@ -270,7 +232,8 @@ export const chooseMetrics = async (
   }
   const { hasGrpcMetrics } = choice.value;
   if ('metrics' in values) return ok({ values: provider, comments: {}, hasGrpcMetrics });
-  const preset = await choosePreset(cli, (extra, presets) => probe({ ...provider, ...extra }, presets), choice.value);
+  // `auto` reads the router's counts and the app's, and does not release while they have no data.
+  printDiscoveredValue(cli, 'Sources', choice.value.sources);
   const required = toRequireAnalysisInput(values, deployment);
-  return ok({ ...preset, values: { ...provider, ...preset.values, ...required }, hasGrpcMetrics });
+  return ok({ values: { ...provider, ...metrics, ...required }, comments: {}, hasGrpcMetrics });
 };

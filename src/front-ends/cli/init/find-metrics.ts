@@ -1,6 +1,5 @@
 // Finds a Prometheus that has stable's request metrics, and the preset that matches them.
 
-import { PRESET_NAMES } from '../../../adapters/providers/presets/index.ts';
 import { readObjects } from '../../../base/calls/read-objects.ts';
 import { hasErrors } from '../../../base/findings/finding.ts';
 import { hasNoUsersWarning } from '../../../base/findings/rollback-risk.ts';
@@ -14,6 +13,7 @@ import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { bindMetricQueries } from '../../../core/rollout/rehearsal.ts';
 import type { PreflightContext } from '../../../preflight/context.ts';
+import { hasMetricsList } from '../../../preflight/metrics/add-sources.ts';
 import { createSeriesLookupBySelector } from '../../../preflight/metrics/app-counters.ts';
 import { discoverJobCounters, type JobCounter } from '../../../preflight/metrics/job-counters.ts';
 import { validateMetrics } from '../../../preflight/metrics/validate-metrics.ts';
@@ -21,6 +21,7 @@ import { discoverWorkloadAndRoute } from '../../../preflight/permissions/needed-
 import { DEFAULT_WINDOW_MS } from '../../../preflight/queries/check.ts';
 import { hasGrpcServerMetric } from '../../../preflight/rules/routes/long-lived-connections.ts';
 import { buildWorkloadRequest } from '../../../preflight/target/workload-request.ts';
+import { formatMetricSources } from '../../../report/sources.ts';
 
 /** These namespaces are searched for Prometheus if Services cannot be listed cluster-wide. */
 const COMMON_PROMETHEUS_NAMESPACES = ['monitoring', 'prometheus', 'observability', 'istio-system', 'mimir', 'vm'];
@@ -114,14 +115,11 @@ export const discoverPrometheusAddresses = async (
 
 export interface FoundMetrics {
   readonly hasData: true;
-  /** The preset that `preset: auto` detected, or null if the metrics are not named after a preset. */
-  readonly preset: string | null;
-  readonly hasLatency: boolean;
+  /** Names the sources that a release will read. */
+  readonly sources: string;
   readonly hasGrpcMetrics?: boolean;
   /** True if the metrics count only probes and scrapes. Sparse traffic still has users. */
   readonly hasNoUsers?: boolean;
-  /** The rule ids of pre-flight's findings about these metrics. */
-  readonly findingRuleIds: readonly string[];
 }
 
 export type MetricsProbeResult = FoundMetrics | { readonly hasData: false; readonly why: string };
@@ -169,13 +167,11 @@ export const probeStableMetrics = async (input: PreflightContext): Promise<Metri
   const { metrics, findings } = await validateMetrics(checkInput, target, cache);
   if (hasErrors(findings))
     return { hasData: false, why: findings.find(({ severity }) => severity === 'error')?.message ?? '' };
-  const [name = ''] = metrics[0]?.name.split(':') ?? [];
+  if (metrics.length === 0 && !hasMetricsList(spec)) return { hasData: false, why: 'No source counts its requests.' };
   return {
     hasData: true,
-    preset: PRESET_NAMES.includes(name) ? name : null,
-    hasLatency: metrics.some(({ kind }) => kind === 'latency'),
+    sources: formatMetricSources(metrics),
     hasGrpcMetrics: hasGrpcServerMetric(metrics),
     hasNoUsers: hasNoUsersWarning(findings),
-    findingRuleIds: findings.map(({ rule }) => rule),
   };
 };

@@ -1,7 +1,7 @@
 // The stages with which the first step of a busy service begins.
 
 import { needsTrickle } from '../../../../base/model/trickle.ts';
-import { isTrickleOver, MAX_TRICKLE_MS } from '../../../analysis/verdicts.ts';
+import { getTrickleDeadlineMs, isTrickleOver } from '../../../analysis/verdicts.ts';
 import { buildDesiredTraffic, defineStage, type StageDefinition } from './stage-definition.ts';
 import { describeWeightWait } from './waits.ts';
 
@@ -16,7 +16,6 @@ export const trickleStages: readonly StageDefinition[] = [
   defineStage('trickle', 'metric-no-data', {
     shouldRun: needsTrickle,
     waitingFor: (rollout, now) => (isTrickleOver(rollout, now) ? null : "a scrape that shows the canary's responses"),
-    // A thin trickle may need all its time although no data is missing, so a short `no-data-timeout` must not end it.
-    deadlineMs: ({ timings }) => Math.max(timings.noDataTimeoutMs, MAX_TRICKLE_MS + 2 * timings.counterIntervalMs),
+    deadlineMs: getTrickleDeadlineMs,
   }),
 ];

@@ -1,0 +1,53 @@
+// Says in one line which sources a plan reads, or a rollout has read.
+
+import type { MetricSource } from '../base/model/metric-spec.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { PlannedMetric } from '../base/model/planned-metric.ts';
+import { isMetricInUse } from '../base/model/query-value.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import type { InlineText } from './inline.ts';
+import { inlineText } from './inline.ts';
+import { areLogsCompared, findMetric } from './subject.ts';
+
+const SOURCE_NAMES: Readonly<Record<MetricSource, string>> = {
+  router: "the router's metrics",
+  app: "the app's metrics",
+  pods: "the pods' metrics endpoint",
+  'access-log': 'the access log',
+  prometheus: 'your own series',
+  vendor: 'the metrics vendor',
+  endpoint: 'a web or external metric',
+};
+
+/** `describeGap` says why a source's metrics gave nothing, or returns null. */
+const listSources = (
+  plan: Plan,
+  hasLogs: boolean,
+  describeGap: (metrics: readonly PlannedMetric[]) => string | null,
+): string => {
+  const names: string[] = [];
+  for (const [source, metrics] of Map.groupBy(plan.metrics, (metric) => metric.source)) {
+    const gap = describeGap(metrics);
+    names.push(gap === null ? SOURCE_NAMES[source] : `${SOURCE_NAMES[source]} (${gap})`);
+  }
+  if (hasLogs) names.push('logged errors');
+  return names.join(' · ');
+};
+
+export const formatMetricSources = (metrics: readonly PlannedMetric[]): string =>
+  [...new Set(metrics.map(({ source }) => SOURCE_NAMES[source]))].join(' and ');
+
+export const describePlannedSources = (plan: Plan): InlineText | null => {
+  const sources = listSources(plan, plan.analysis.logs !== undefined, () => null);
+  return sources === '' ? null : inlineText`Sources: ${sources}`;
+};
+
+export const describeReadSources = (rollout: Rollout): InlineText | null => {
+  const wasRead = ({ name }: PlannedMetric): boolean => findMetric(rollout, name).state?.sampledAt != null;
+  const sources = listSources(rollout.plan, areLogsCompared(rollout), (metrics) => {
+    if (!metrics.some(({ name }) => isMetricInUse(rollout, name)))
+      return 'unusable, because workers share the counters';
+    return rollout.record.finishedAt === null || metrics.some(wasRead) ? null : 'no data';
+  });
+  return sources === '' || rollout.record.steps.length === 0 ? null : inlineText`Sources: ${sources}.`;
+};
