@@ -53,10 +53,9 @@ const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
     const limits = describeLimits(metric);
     if (metric.dryRun || analysis.mode === 'dry-run') limits.push(inlineText`dry run`);
     const queries = formatMetricQueries(metric, target);
-    blocks.push(
-      toMarkdown(inlineText`${formatMetricName(plan, metric.name)}: ${joinInline(limits, '; ')}.`),
-      toMarkdownCodeBlock(queries, isPromqlMetric(metric) ? 'promql' : ''),
-    );
+    blocks.push(toMarkdown(inlineText`${formatMetricName(plan, metric.name)}: ${joinInline(limits, '; ')}.`));
+    if (metric.source === 'access-log') continue;
+    blocks.push(toMarkdownCodeBlock(queries, isPromqlMetric(metric) ? 'promql' : ''));
     for (const { name } of findPlaceholders(queries)) remainingPlaceholders.add(name);
   }
 

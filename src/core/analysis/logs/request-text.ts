@@ -38,7 +38,7 @@ const DURATION_PATTERN = /[ =(]((?:\d{1,4}m)?\d{1,15}(?:\.\d{1,20})? ?[nuµμm]?
 /** The closing quote is optional, so that an unclosed field is scanned only once. */
 const QUOTED_FIELD_PATTERN = /"(?:[^"\\]|\\.)*"?/g;
 
-/** A number without a unit is not used. Apache's `%D`, for example, is in microseconds, and Tomcat's was not. */
+/** A number without a unit is not used. It could be Apache's microseconds, nginx's seconds, or a size. */
 const findTrailingDuration = (fields: string): number | null => {
   const unquoted = fields.replace(QUOTED_FIELD_PATTERN, '""');
   const seconds = PUMA_FIELDS_PATTERN.exec(fields)?.[1] ?? NGINX_TIME_PATTERN.exec(unquoted)?.[1];
@@ -82,13 +82,16 @@ const UNQUOTED_FORMATS = {
   ),
   /** Gin 1.13 (`defaultLogFormatter` in logger.go). */
   gin: /^\[GIN\] [^|]+\| (?<code>[1-5]\d\d) \| +(?<duration>[^ |]+) \|[^|]+\| +[A-Z]+ +"(?<target>[^"]*)/,
-  /** php-fpm's default `%R - %u %t "%m %r" %s` does not escape the path, so the status is read from the line's end. */
-  fpm: /^\S+ - \S* \d\d\/\w{3}\/\d{4}:[\d:]{8} [+-]\d{4} "[A-Z]+ (?<target>.*)" (?<code>[1-5]\d\d)$/,
+  /**
+   * php-fpm 8.2's default, and the example in its www.conf, which adds the script, milliseconds, memory and CPU. The
+   * path is not escaped, so the status is read from the line's end.
+   */
+  fpm: /^\S+ - \S* \d\d\/\w{3}\/\d{4}:[\d:]{8} [+-]\d{4} "[A-Z]+ (?<target>.*)" (?<code>[1-5]\d\d)(?: [^ "]+ (?<ms>[\d.]+) \d+ [\d.]+%)?$/,
 } as const;
 
 export const parseTextRequest = (text: string): RequestLine | null => {
   for (const [format, pattern] of Object.entries(UNQUOTED_FORMATS)) {
-    const { target = '', code, duration = '' } = pattern.exec(text)?.groups ?? {};
+    const { target = '', code, ms, duration = `${ms}ms` } = pattern.exec(text)?.groups ?? {};
     if (code === undefined) continue;
     const seconds = parseDurationWithUnit(duration);
     return { format, status: Number(code), path: extractPath(target), userAgent: null, seconds };

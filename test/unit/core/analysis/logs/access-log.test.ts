@@ -34,6 +34,7 @@ describe('a line that ends a request', () => {
     ['Django', `[09/Jan/2027 14:00:00] ${REQUEST} 145`, null],
     ['uvicorn', `INFO:     10.0.0.1:51234 - ${REQUEST} Internal Server Error`, null],
     ['php-fpm', '10.0.0.1 -  09/Jan/2027:14:00:00 +0000 "GET /pay" 500', null],
+    ["php-fpm's example", '::1 -  09/Jan/2027:14:00:00 +0000 "GET /pay?a" 500 /a.php 250.000 2048 9.50%', 0.25],
     ["morgan's dev", '\x1b[0mGET /pay \x1b[31m500\x1b[0m 250.000 ms - 12\x1b[0m', 0.25],
     ["morgan's tiny", 'GET /pay?a=b 500 12 - 250.000 ms', 0.25],
     ["morgan's short", '::1 - GET /pay HTTP/1.1 500 - - 250.000 ms', 0.25],
