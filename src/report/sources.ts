@@ -7,7 +7,7 @@ import { isMetricInUse } from '../base/model/query-value.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import type { InlineText } from './inline.ts';
 import { inlineText } from './inline.ts';
-import { areLogsCompared, findMetric } from './subject.ts';
+import { areLogsCompared, findStepMetric } from './subject.ts';
 
 const SOURCE_NAMES: Readonly<Record<MetricSource, string>> = {
   router: "the router's metrics",
@@ -43,7 +43,10 @@ export const describePlannedSources = (plan: Plan): InlineText | null => {
 };
 
 export const describeReadSources = (rollout: Rollout): InlineText | null => {
-  const wasRead = ({ name }: PlannedMetric): boolean => findMetric(rollout, name).state?.sampledAt != null;
+  const wasRead = ({ name }: PlannedMetric): boolean =>
+    rollout.record.steps.some(
+      (step) => (findStepMetric(step, name)?.canary ?? findStepMetric(step, name)?.stable) != null,
+    );
   const sources = listSources(rollout.plan, areLogsCompared(rollout), (metrics) => {
     if (!metrics.some(({ name }) => isMetricInUse(rollout, name)))
       return 'unusable, because workers share the counters';

@@ -1,47 +1,17 @@
 // Looks for stable's requests in one source that nobody asked for.
 
 import { hasErrors } from '../../base/findings/finding.ts';
-import type { ObjectCache } from '../../base/kube/objects.ts';
 import type { EvidenceSpec, MetricSpec, PresetSpec } from '../../base/model/metric-spec.ts';
 import type { ProvidersSpec } from '../../base/model/providers-spec.ts';
-import type { BoundQuery } from '../../base/model/sample.ts';
-import type { Target } from '../../base/model/target.ts';
-import type { MetricsProvider } from '../../base/ports/metrics-provider.ts';
-import type { Preset } from '../../base/ports/preset.ts';
-import type { Ms } from '../../base/util/units.ts';
-import { ok, problem } from '../../base/util/units.ts';
 import { areCountersShared } from '../../core/analysis/history.ts';
 import { draftAccessLogMetrics } from './access-log.ts';
 import type { AddedSource, FoundSource } from './add-sources.ts';
-import { createSeriesLookupBySelector } from './app-counters.ts';
-import type { StableSamples } from './calibrate-metrics.ts';
+import type { SeriesBrowser } from './app-counters.ts';
+import { createSeriesLookupBySelector, discoverAppCounters } from './app-counters.ts';
 import { findMetricSample } from './calibrate-metrics.ts';
-import type { MetricProbe } from './presets.ts';
 import { resolvePresets } from './presets.ts';
-import type { MetricsCheckInput } from './validate-metrics.ts';
-
-/** The ways to ask the provider about stable. */
-export interface StableReader {
-  readonly input: MetricsCheckInput;
-  readonly provider: MetricsProvider;
-  readonly target: Target;
-  readonly cache: ObjectCache;
-  /** The presets, adapted to the routes. */
-  readonly presets: readonly Preset[];
-  readonly bind: (metrics: readonly MetricSpec[], minWindowMs?: Ms) => readonly BoundQuery[];
-  /** Binds metrics whose series are read by route, so that the probes' paths keep their names if routes are merged. */
-  readonly bindWithProbePaths: (metrics: readonly MetricSpec[]) => readonly BoundQuery[];
-  /** Reads the history of these metrics. A metric is read only once. */
-  readonly readSamples: (metrics: readonly EvidenceSpec[]) => Promise<StableSamples>;
-}
-
-export const createMetricProbe =
-  ({ provider, bind, input }: Pick<StableReader, 'provider' | 'bind' | 'input'>): MetricProbe =>
-  async (metric) => {
-    const { findings } = await provider.check(bind([metric]), input.signal);
-    const error = findings.find(({ severity }) => severity === 'error');
-    return error === undefined ? ok(true) : problem(error);
-  };
+import type { StableReader } from './stable-reader.ts';
+import { createMetricProbe } from './stable-reader.ts';
 
 const canReach = ({ prometheus, podScrape, routerScrape, isPodScrapeOff }: ProvidersSpec, source: AddedSource) => {
   if (source === 'pods') return podScrape === null && isPodScrapeOff !== true;
@@ -82,4 +52,12 @@ export const findSource = async (
   if (hasErrors(check.findings)) return null;
   const { history } = await reader.readSamples(drafts);
   return drafts.some((draft) => areCountersShared(findMetricSample(history, draft))) ? null : { drafts, check };
+};
+
+/** True if Prometheus has request counters of the pods that stable's have just replaced. It will soon have theirs too. */
+export const wereEarlierPodsScraped = async ({ input, provider, bind, target }: StableReader): Promise<boolean> => {
+  if (input.spec.providers.prometheus === null) return false;
+  const lookUpSeries = createSeriesLookupBySelector(provider, bind, input);
+  const browse: SeriesBrowser = (selector) => lookUpSeries(selector.replace('{{pods}}', '{{deployment}}-.+'));
+  return (await discoverAppCounters(browse, target.deployment)).length > 0;
 };

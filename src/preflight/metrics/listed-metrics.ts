@@ -17,11 +17,11 @@ import { checkAndPlanQueries, findCounterMetric } from '../queries/check.ts';
 import { createSeriesLookupBySelector } from './app-counters.ts';
 import type { StableSamples } from './calibrate-metrics.ts';
 import { findMetricSample } from './calibrate-metrics.ts';
-import type { StableReader } from './find-source.ts';
-import { createMetricProbe } from './find-source.ts';
 import { getSelectorMetricName } from './preset-findings.ts';
 import { resolvePresets } from './presets.ts';
 import { resolveListedMetrics } from './resolve-metrics.ts';
+import type { StableReader } from './stable-reader.ts';
+import { createMetricProbe } from './stable-reader.ts';
 
 export interface ListedMetrics {
   readonly listed: readonly PlannedMetric[];

@@ -1,55 +1,20 @@
 import { type Finding, hasErrors, reportTo } from '../../base/findings/finding.ts';
 import type { ObjectCache } from '../../base/kube/objects.ts';
-import { listPodProbes, type PodProbe } from '../../base/kube/pod-probes.ts';
-import type { JournalEntry } from '../../base/model/journal.ts';
-import type { MetricSpec } from '../../base/model/metric-spec.ts';
 import type { PlannedCounter, PlannedMetric } from '../../base/model/planned-metric.ts';
-import type { BoundQuery, Sample } from '../../base/model/sample.ts';
-import type { Spec } from '../../base/model/spec.ts';
 import { hasStickySessions } from '../../base/model/sticky.ts';
 import type { Target } from '../../base/model/target.ts';
-import type { Clock } from '../../base/ports/clock.ts';
-import type { Cluster } from '../../base/ports/cluster.ts';
-import type { DataPlane } from '../../base/ports/data-plane.ts';
-import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
-import type { Preset } from '../../base/ports/preset.ts';
-import type { Workload } from '../../base/ports/workload.ts';
+import type { ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import { ALL_TRAFFIC, type Ms } from '../../base/util/units.ts';
 import type { PlanInputs } from '../../core/rollout/plan.ts';
-import { bindMetricQueries } from '../../core/rollout/rehearsal.ts';
-import { DEFAULT_WINDOW_MS } from '../queries/check.ts';
 import { addSources, canAddSources, hasMetricsList, withoutCeilingNearStable } from './add-sources.ts';
 import { findOldestStablePodCreationTime, retryUntilNewPodsAreScraped } from './await-scrapes.ts';
-import {
-  calibrateMetrics,
-  getStableSamplesForMetric,
-  readStableSamples,
-  type StableSamples,
-  withoutProbeTraffic,
-} from './calibrate-metrics.ts';
-import type { StableReader } from './find-source.ts';
-import { findSource } from './find-source.ts';
+import { calibrateMetrics, getStableSamplesForMetric, withoutProbeTraffic } from './calibrate-metrics.ts';
+import { findSource, wereEarlierPodsScraped } from './find-source.ts';
 import { checkListedMetrics, checkOwnSelectors, checkUnusableMetrics } from './listed-metrics.ts';
-import { detectMetricsGaps } from './preset-gaps.ts';
 import { withCountedScrapes, withDetectedLabelsAndProbes, withProvenProbes } from './preset-signals.ts';
+import type { MetricsCheckInput, StableReader } from './stable-reader.ts';
+import { createStableReader, listStableProbes } from './stable-reader.ts';
 import { checkStableHasUsers } from './watch-users.ts';
-
-export interface MetricsCheckInput {
-  readonly spec: Spec;
-  readonly provider: MetricsProvider | null;
-  readonly presets: readonly Preset[];
-  readonly dataPlanes?: readonly DataPlane[] | undefined;
-  readonly workload: Workload;
-  /** Without it, no access log is looked for. */
-  readonly cluster?: Pick<Cluster, 'readLogs'>;
-  readonly now: Ms;
-  readonly signal: AbortSignal;
-  /** The clock used to wait for scrapes. Without a clock and a log, the metrics provider is queried only once. */
-  readonly clock?: Clock;
-  readonly log?: (entry: JournalEntry) => void;
-  /** True if Flagger or Argo Rollouts runs the release. */
-  readonly hasController?: boolean;
-}
 
 export type MetricsCheckResult = Pick<
   PlanInputs,
@@ -107,7 +72,7 @@ const validateMetricsOnce = async (
   const metrics = [...list.listed, ...added.metrics];
   findings.push(...checkUnusableMetrics(spec, list.unusable, metrics));
   if (metrics.length === 0) {
-    const lacksSource = !hasMetricsList(spec) && spec.providers.prometheus !== null && canAddSources(search);
+    const lacksSource = !hasMetricsList(spec) && canAddSources(search) && (await wereEarlierPodsScraped(reader));
     return { ...EMPTY_METRICS_RESULT, findings, lacksSource };
   }
 
@@ -121,36 +86,6 @@ const pickIntervals = (listed: ProviderCheckResult | null, added: readonly Provi
   const check = listed ?? slowest ?? EMPTY_METRICS_RESULT;
   const { scrapeIntervalMs, counterIntervalMs = null, minPollIntervalMs } = check;
   return { scrapeIntervalMs, counterIntervalMs, minPollIntervalMs };
-};
-
-const createStableReader = (
-  input: MetricsCheckInput,
-  provider: MetricsProvider,
-  target: Target,
-  cache: ObjectCache,
-): StableReader => {
-  const bind: StableReader['bind'] = (metrics, minWindowMs = DEFAULT_WINDOW_MS) =>
-    buildStableQueries(input, target, cache, metrics, minWindowMs);
-  const probePaths = listStableProbes(input, target, cache).flatMap(({ path }) => path ?? []);
-  const bindWithProbePaths: StableReader['bindWithProbePaths'] = (metrics) =>
-    bind(metrics).map((query) => (query.probePaths === undefined ? query : { ...query, probePaths }));
-
-  const samplesByQuery = new Map<string, StableSamples>();
-  const readSamples: StableReader['readSamples'] = async (metrics) => {
-    const queries = bindWithProbePaths(metrics);
-    // The same series give the same history, whatever pre-flight has learned about the metric in between.
-    const toKey = ({ source: _, ...query }: BoundQuery): string => JSON.stringify(query);
-    const unread = queries.filter((query) => !samplesByQuery.has(toKey(query)));
-    const { history, current } = await readStableSamples(input, provider, unread);
-    for (const query of unread) {
-      const isOwn = ({ metric }: Sample): boolean => metric === query.metric;
-      samplesByQuery.set(toKey(query), { history: history.filter(isOwn), current: current.filter(isOwn) });
-    }
-    const samples = queries.flatMap((query) => samplesByQuery.get(toKey(query)) ?? []);
-    return { history: samples.flatMap((each) => each.history), current: samples.flatMap((each) => each.current) };
-  };
-  const presets = adaptPresetsToRoutes(input, target, cache);
-  return { input, provider, target, cache, presets, bind, bindWithProbePaths, readSamples };
 };
 
 /** Learns from stable's history how to read each metric's series, and how much they vary. */
@@ -192,7 +127,8 @@ const calibrateWithHistory = async (
 
   const selectorFindings = checkOwnSelectors(spec, readable, samples);
   findings.push(...selectorFindings);
-  if (!hasErrors(selectorFindings)) {
+  // A selector that counts the wrong thing says nothing about the users.
+  if (selectorFindings.length === 0) {
     const counted = readable.filter(({ name }) =>
       metrics.some((each) => each.name === name && each.kind !== 'measured'),
     );
@@ -209,46 +145,4 @@ const calibrateWithHistory = async (
     calibrations: calibration.calibrations,
     directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
   };
-};
-
-/** Lists stable's probes. Those of a sidecar have no path, because only history shows whether they reach the app. */
-const listStableProbes = ({ workload }: MetricsCheckInput, target: Target, cache: ObjectCache): readonly PodProbe[] => {
-  const probes = workload.listPods(cache, target, 'stable').slice(0, 1).flatMap(listPodProbes);
-  const releasedContainers = target.images.map(({ container }) => container);
-  const isReleased = ({ container }: PodProbe): boolean =>
-    releasedContainers.length === 0 || releasedContainers.includes(container);
-  const sidecarProbes = probes.filter((probe) => !isReleased(probe));
-  return [...probes.filter(isReleased), ...sidecarProbes.map((probe) => ({ ...probe, path: null }))];
-};
-
-/**
- * Adds the query variants that a preset builds from the route objects, such as Traefik's service names for an
- * IngressRoute, and the gaps that the routes cause in its series.
- */
-const adaptPresetsToRoutes = (
-  { presets, dataPlanes = [] }: MetricsCheckInput,
-  target: Target,
-  cache: ObjectCache,
-): readonly Preset[] => {
-  const routes = target.routes.flatMap((ref) => cache.get(ref) ?? []);
-  return presets.map((preset) => {
-    const routeVariants = preset.listRouteVariants?.(routes, target) ?? [];
-    const metricsGaps = detectMetricsGaps(preset, dataPlanes, target, cache);
-    return { ...preset, variants: [...routeVariants, ...preset.variants], metricsGaps };
-  });
-};
-
-const buildStableQueries = (
-  { spec, workload }: MetricsCheckInput,
-  target: Target,
-  cache: ObjectCache,
-  metrics: readonly MetricSpec[],
-  minWindowMs: Ms,
-): readonly BoundQuery[] => {
-  const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
-  const options = { windowMs: Math.max(minWindowMs, shortestIntervalMs), versions: ['stable'] } as const;
-  return bindMetricQueries(metrics, workload, cache, target, options).map((query) => {
-    const metric = metrics.find(({ name }) => name === query.metric);
-    return query.kind === 'measured' && metric?.kind === 'measured' ? { ...query, thresholds: metric } : query;
-  });
 };

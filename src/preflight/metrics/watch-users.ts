@@ -16,8 +16,8 @@ import type { Ms } from '../../base/util/units.ts';
 import { checkTrafficIsSufficient, listPodIntervals, withoutProbesInHistory } from '../../core/analysis/history.ts';
 import type { StableSamples } from './calibrate-metrics.ts';
 import { findMetricSample, getStableSamplesForMetric } from './calibrate-metrics.ts';
-import type { StableReader } from './find-source.ts';
 import { joinConsecutiveMetricSamples } from './history.ts';
+import type { StableReader } from './stable-reader.ts';
 
 const MAX_WATCH_MS: Ms = 20_000;
 /** The scrapes are few, because the app may count each one as a request. A busy service needs only the first. */

@@ -84,6 +84,16 @@ describe('without `metrics`', () => {
     expect(run.seconds).toBeLessThan(330);
   });
 
+  test('waits for the first scrape of the pods that a hotfix has just started', async () => {
+    const app = { ...APP, scrapeSeconds: 60, startSeconds: 1, change: injectFault(matchEveryRequest, failWith500) };
+    const run = await runWithRealisticApp(app, 1, async (shop) => {
+      await shop.release({ image: 'registry.example/checkout:1.4.1-fix', 'skip-analysis': 'true', drain: '1s' });
+      return (await shop.release({ metrics: '', weights: '20, 50' })).run;
+    });
+
+    expect(run.outputs['status'], run.summary).toBe('rolled-back');
+  });
+
   test(
     "scrapes the pods' declared endpoint if there is no Prometheus",
     inShop(

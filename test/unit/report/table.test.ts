@@ -28,6 +28,6 @@ describe('the step table', () => {
   });
 
   test('has no row for a step that did not start, and no column without values', () => {
-    expect(listRows({ metrics: [], observedShare: null })).toEqual([['✅', '5%', '60s', 'passed']]);
+    expect(listRows({ metrics: [], observedShare: null })).toEqual([['⚪', '5%', '60s', 'not analysed']]);
   });
 });

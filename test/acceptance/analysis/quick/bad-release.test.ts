@@ -160,7 +160,10 @@ describe.concurrent('a `query` metric', () => {
       });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(release.result.steps[0]?.metrics).toMatchObject([{ name: 'mean latency', verdict: 'pass' }]);
+      expect(release.result.steps[0]?.metrics).toMatchObject([
+        { name: 'mean latency', verdict: 'pass' },
+        { name: 'http: failures' },
+      ]);
     }),
   );
 });

@@ -25,6 +25,7 @@ const findCause = (sessions: object, canary: object[], stable: object[] = []) =>
   const metric = {
     name: 'errors',
     cursors: {},
+    quality: { canary: 'complete', stable: 'complete' },
     traffic: { countsByStep: [{ step: 0, ms: 60_000, canary: 1_500, stable: 4_500 }] },
     recentScrapes: { readings: { canary, stable } },
   } as unknown as MetricState;
