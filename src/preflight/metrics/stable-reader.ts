@@ -16,7 +16,7 @@ import type { Preset } from '../../base/ports/preset.ts';
 import type { Workload } from '../../base/ports/workload.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { ok, problem } from '../../base/util/units.ts';
-import { bindMetricQueries } from '../../core/rollout/reconciler/sampling.ts';
+import { bindMetricQueries } from '../../core/rollout/rehearsal.ts';
 import { DEFAULT_WINDOW_MS } from '../queries/check.ts';
 import type { StableSamples } from './calibrate-metrics.ts';
 import { readStableSamples } from './calibrate-metrics.ts';
