@@ -13,4 +13,4 @@ relabel:
   - { source_labels: [code], regex: ".+", target_label: service, replacement: web }
 users: httproute/web
 ends: promoted completed
-result: { steps: [{ metrics: [{ canary: 0, stable: 0 }] }] }
+result: { steps: [{ metrics: [{ canary: 0, stable: 0 }, { name: 'http: failures' }] }] }
