@@ -112,10 +112,18 @@ const OUTGOING_LOGGER_PATTERN = /client|outgoing|outbound|egress|axios|undici|ht
 const OUTGOING_MESSAGE_PATTERN =
   /^(?:[a-z]{1,20} ){0,2}(?:outgoing|outbound|egress|external|calling|called|sending|fetch|http client|upstream (?:call|request|response|roundtrip))/i;
 
-const isOutgoingCall = (fields: LogFields): boolean =>
-  LOGGER_KEYS.some((key) => OUTGOING_LOGGER_PATTERN.test(fields.get(key) ?? '')) ||
-  OUTGOING_MESSAGE_PATTERN.test(findLogMessage(fields)) ||
-  fields.get('upstreamcluster')?.startsWith('outbound|') === true;
+/**
+ * A line that names its client is an incoming request, whatever its message says. gin-contrib/zap logs a failed request
+ * with the handler's error as the message, such as "failed to fetch user".
+ */
+const isOutgoingCall = (fields: LogFields): boolean => {
+  if (fields.get('upstreamcluster')?.startsWith('outbound|')) return true;
+  if (findField(fields, CLIENT_KEYS) !== undefined) return false;
+  return (
+    LOGGER_KEYS.some((key) => OUTGOING_LOGGER_PATTERN.test(fields.get(key) ?? '')) ||
+    OUTGOING_MESSAGE_PATTERN.test(findLogMessage(fields))
+  );
+};
 
 const DURATION_KEY_PATTERN =
   /^(?:http)?(?:req|res|request|response|event)?(?:duration|latency|elapsed|took|time|timetaken)(?:in)?(?<unit>ns|us|ms|s|millis|milliseconds|sec|secs|seconds|human)?$/;

@@ -129,6 +129,14 @@ test.each([
   expect(readUsers([line])).toEqual([]);
 });
 
+test.each([{ msg: 'failed to fetch user' }, { name: 'client-portal' }, { type: 'ClientError' }])(
+  'a line that names its client is a request, despite %o',
+  (words) => {
+    const line = json({ ...words, method: 'GET', path: '/pay', status: 500, ip: '10.0.0.7' });
+    expect(readUsers([line])).toMatchObject([{ status: 500 }]);
+  },
+);
+
 test.each([
   formatCombined('/a\\" 500 1 \\"', 200),
   formatCombined('/a"500', 200),
