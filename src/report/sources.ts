@@ -47,7 +47,8 @@ export const describeReadSources = (rollout: Rollout): InlineText | null => {
     rollout.record.steps.some(
       (step) => (findStepMetric(step, name)?.canary ?? findStepMetric(step, name)?.stable) != null,
     );
-  const sources = listSources(rollout.plan, areLogsCompared(rollout), (metrics) => {
+  const hasLogs = areLogsCompared(rollout) || (rollout.analysis.logs?.totalCounts.canary.coveredPodMs ?? 0) > 0;
+  const sources = listSources(rollout.plan, hasLogs, (metrics) => {
     if (!metrics.some(({ name }) => isMetricInUse(rollout, name)))
       return 'unusable, because workers share the counters';
     return rollout.record.finishedAt === null || metrics.some(wasRead) ? null : 'no data';

@@ -1,4 +1,4 @@
-import { evaluateConstantExpression, roundOffFloatError, toLinearForm } from './arithmetic.ts';
+import { evaluateConstantExpression, roundOffFloatError, toLinearForm, toUnguardedLinearForm } from './arithmetic.ts';
 import { type Expression, isBinaryOperation, isFunctionCall, type SelectorExpression } from './expression.ts';
 import { listMatchersMissingFromSelector } from './matcher.ts';
 import { COUNTER_FUNCTIONS } from './ranges.ts';
@@ -31,6 +31,17 @@ export const parseCounterRatio = (expression: Expression | null): CounterRatio |
     ...ratio,
     valueRange: [roundOffFloatError(offset + factor * valueForNone), roundOffFloatError(offset + factor * valueForAll)],
   };
+};
+
+/** Like `parseCounterRatio`, but also recognises the `max`, `min` or `avg` of ratios, such as that of the worst pod. */
+export const parseAggregatedRatio = (expression: Expression | null): CounterRatio | null => {
+  const plain = parseCounterRatio(expression);
+  if (expression === null || plain !== null) return plain;
+  const { offset, factor, operand } = toUnguardedLinearForm(expression);
+  const inner = isFunctionCall(operand, 'max', 'min', 'avg') ? parseCounterRatio(operand.args[0] ?? null) : null;
+  if (inner === null) return null;
+  const [none, all] = inner.valueRange;
+  return { ...inner, valueRange: [offset + factor * none, offset + factor * all] };
 };
 
 /** Returns 1 if the query is a ratio from 0 to 1, or 100 if it is a percentage. Returns null for any other range. */

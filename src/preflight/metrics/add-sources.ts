@@ -12,6 +12,9 @@ import type { Spec } from '../../base/model/spec.ts';
 import { hasStickySessions } from '../../base/model/sticky.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
+import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
+import { parseAggregatedRatio } from '../../base/promql/counter-ratios.ts';
+import { parsePromql } from '../../base/promql/expression.ts';
 import { ALL_TRAFFIC } from '../../base/util/units.ts';
 import { AUTO_PRESET } from './preset-findings.ts';
 import { resolvePresetMetric } from './resolve-metrics.ts';
@@ -57,12 +60,25 @@ const findWholeCounter = (metric: PlannedMetric): PlannedCounter | null => {
   return counter.work !== 'other' || counter.source === 'vendor' || counter.source === 'endpoint' ? counter : null;
 };
 
-/** Returns the failure ratio at which a recognised query reaches its fixed threshold, or null if it has none. */
-const findFailureLimit = ({ formula: { statistic, offset, factor }, min, max }: RecognisedGate): number | null => {
+/** Returns the failure ratio at which the value `offset + factor * ratio` reaches its threshold, or null. */
+const findFailureLimit = (
+  { offset, factor }: Pick<RecognisedGate['formula'], 'offset' | 'factor'>,
+  { min, max }: Pick<RecognisedGate, 'min' | 'max'>,
+): number | null => {
   const threshold = factor > 0 ? max : min;
-  if (statistic !== 'failure-ratio' || threshold === null) return null;
-  const ratio = Number(((threshold - offset) / factor).toPrecision(12));
+  if (threshold === null) return null;
+  const ratio = roundOffFloatError((threshold - offset) / factor);
   return ratio > 0 && ratio < 1 ? ratio : null;
+};
+
+/** Returns the failure ratio that a query accepts, if its provider computes it from status codes. */
+const findAcceptedFailureRatio = (metric: PlannedMetric): number | null => {
+  if (metric.kind !== 'measured' || metric.dryRun || !canAnswer(metric, 'success')) return null;
+  const ratio = parseAggregatedRatio(parsePromql(metric.query));
+  if (ratio?.numeratorOutcome == null) return null;
+  const [none, all] = ratio.valueRange;
+  const [healthy, broken] = ratio.numeratorOutcome === 'failures' ? [none, all] : [all, none];
+  return findFailureLimit({ offset: healthy, factor: broken - healthy }, metric);
 };
 
 type ErrorLimits = Pick<PresetSpec, 'ceiling' | 'floor' | 'slo'>;
@@ -72,10 +88,13 @@ const findErrorLimits = (metrics: readonly PlannedMetric[]): ErrorLimits | null 
   for (const counter of metrics.map(findWholeCounter)) {
     if (counter?.kind !== 'counted' || counter.work !== 'requests') continue;
     if (counter.judge === 'comparison') return { ceiling: counter.ceiling, floor: counter.floor, slo: counter.slo };
-    const limit = findFailureLimit(counter.gate);
+    const { formula } = counter.gate;
+    const limit = formula.statistic === 'failure-ratio' ? findFailureLimit(formula, counter.gate) : null;
     if (limit !== null) return { ceiling: limit, floor: limit, slo: null };
   }
-  return null;
+  // Another query may be about one pod or route, so its threshold is no ceiling for the whole service.
+  const floor = metrics.map(findAcceptedFailureRatio).find((ratio) => ratio !== null);
+  return floor === undefined ? null : { ceiling: null, floor, slo: null };
 };
 
 /** An added source obeys the team's opt-outs, and does not overrule what the team counts as a failure. */
@@ -132,12 +151,15 @@ const findSources = async (search: SourceSearch, settings: PresetSpec): Promise<
   };
   const lacksFailures = (): boolean => sources.length === 0 && !doesListCoverFailures(search, settings);
 
-  await add('router');
+  const hasRouter = (await add('router')) || isSourceListed(search, 'router');
   if (!hasMetricsList(spec) || findAutoPreset(spec) !== undefined || lacksFailures()) {
     const hasApp = (await add('app')) || isSourceListed(search, 'app') || search.unusable.length > 0;
     if (!hasApp) await add('pods');
   }
-  if (!hasMetricsList(spec) || spec.analysis.logs?.dryRun === false || lacksFailures()) await add('access-log');
+  // A young stable does not show yet whether its workers share the counters, so those need a reserve.
+  const needsReserve = !hasRouter && (isSourceListed(search, 'app') || isSourceListed(search, 'pods'));
+  const asksForLogs = !hasMetricsList(spec) || spec.analysis.logs?.dryRun === false;
+  if (asksForLogs || needsReserve || lacksFailures()) await add('access-log');
   return sources;
 };
 

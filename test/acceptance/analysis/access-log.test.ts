@@ -154,6 +154,31 @@ describe('a busy service whose log is cut off', () => {
   });
 });
 
+test.each([1, 2, 3, 4])('a good version with three keep-alive clients is promoted (seed %i)', async (seed) => {
+  const app = { rps: 8, replicas: 2, historyMs: 60_000, connections: { count: 3, seconds: 60 } };
+  const { result, summary } = await releaseApp('by pod count', app, seed);
+
+  expect(result.status, summary).toBe('promoted');
+});
+
+test.each([
+  ['good', {}, PROMOTED],
+  ['failing', { change: FAILING_ROUTE }, ROLLED_BACK],
+])('the log decides a %s version if a young stable hides its shared counters', async (_, app, outcome) => {
+  const inputs = { metrics: '- preset: auto', prometheus: 'service://monitoring/prometheus:9090' };
+  const workers = { exporter: 'pods', workers: 4, historyMs: 40_000, inputs } as const;
+  const { result, summary } = await releaseApp('by pod count', { ...workers, ...app });
+
+  expect(result, summary).toMatchObject(outcome);
+});
+
+test('the report of a version that fails on every route gives their paths', async () => {
+  const change = injectFault(matchShareOfRequests(0.3), failWith500);
+  const { summary } = await releaseApp('behind a route', { change, inputs: { 'pod-logs': 'summary' } });
+
+  expect(summary).toMatch(/\/\(route-[\da-f]{4}\) is \/products/);
+});
+
 test('an outage of the logs during a step blocks nothing', async () => {
   const { result } = await withApp('behind a route', {}, 1, (release, sandbox) => {
     setTimeout(() => forbidLogs(sandbox), 45_000);

@@ -135,6 +135,11 @@ describe("with the team's own list", () => {
   test.each<[string, Partial<Scenario>, string]>([
     ['a rate within its threshold', { change: breakShare(0.03, STATUS_DROPS) }, toErrorQuery('10%')],
     [
+      'a rate within its threshold for the worst pod',
+      { change: breakShare(0.06, 500) },
+      `- { name: errors, query: 'max(${ERROR_RATE.replaceAll('sum(', 'sum by (pod) (')}) or vector(0)', max: 25% }`,
+    ],
+    [
       'a slowdown, which it does not name',
       { change: injectFault(matchEveryRequest, slowDownBy(3)) },
       toErrorQuery('1%'),

@@ -104,6 +104,7 @@ interface AppState {
   readonly random: Readonly<Record<'users' | 'fault' | 'phases' | 'speeds' | 'workers', () => number>>;
   readonly visitor: (now: number) => Visitor | null;
   readonly pods: Map<string, Pod>;
+  readonly connections: Map<number, Destination & { readonly closesAt: number }>;
   readonly router: ScrapeTarget;
   readonly routerPhase: number;
   readonly totals: { users: number; onNew: number; harmed: number };
@@ -175,6 +176,19 @@ const pickDestination = ({ scenario, random, pods }: AppState, backends: readonl
     : pickWeighted(backends, ({ weight }) => weight, random.users());
   const pod = pods.get(backend?.pods[Math.floor(random.users() * backend.pods.length)] ?? '');
   return backend === undefined || pod === undefined ? null : { pod, service: backend.service };
+};
+
+/** Picks one of the scenario's keep-alive connections, and opens it again if it has been closed. */
+const pickConnection = (state: AppState, backends: readonly AppBackend[], now: number): Destination | null => {
+  const { connections } = state.scenario;
+  if (connections === undefined) return pickDestination(state, backends);
+  const index = Math.floor(state.random.users() * connections.count);
+  const open = state.connections.get(index);
+  if (open !== undefined && now < open.closesAt && state.pods.has(open.pod.name)) return open;
+  const destination = pickDestination(state, backends);
+  if (destination !== null)
+    state.connections.set(index, { ...destination, closesAt: now + 1000 * connections.seconds });
+  return destination;
 };
 
 /** The sticky cookie is set and honoured only while both versions have a weight above 0. */
@@ -266,7 +280,7 @@ const serveUsers = (state: AppState, backends: readonly AppBackend[], now: numbe
   const arrivals = drawArrivalCount(state, rps);
   for (let remaining = arrivals; remaining > 0; remaining -= 1) {
     const visitor = state.visitor(now);
-    const destination = pickDestination(state, selectVisitorBackends(visitor, backends));
+    const destination = pickConnection(state, selectVisitorBackends(visitor, backends), now);
     if (destination === null) continue;
     const { pod } = destination;
     pod.firstUserAt ??= now;
@@ -398,7 +412,7 @@ export const createApp = (scenario: Scenario, platform: Platform, seed: number):
     visitor: sessions === undefined ? () => null : createVisitorPicker(sessions, rps, streams('sessions')),
     ...{ scenario, platform, random, pods: new Map(), router: createScrapeTarget(), routerPhase: random.phases() },
     ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], ticks: 0, firstOnNewAt: null },
-    ...{ createdPods: 0, newPods: 0, loggedRequests: 0 },
+    ...{ createdPods: 0, newPods: 0, loggedRequests: 0, connections: new Map() },
   };
   return {
     tick: (now) => runAppTick(state, now),

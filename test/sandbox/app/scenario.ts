@@ -149,6 +149,8 @@ export interface Scenario {
   readonly listensEarly?: boolean;
   /** The share of users that bypass the route and call stable's Service directly. */
   readonly bypass?: number;
+  /** Sends all requests over this many connections. Each stays on its pod for `seconds`, or until the pod is gone. */
+  readonly connections?: { readonly count: number; readonly seconds: number };
   /** Returns the fields that differ from the healthy response, or null to leave it unchanged. */
   readonly change?: (response: Response, request: Request) => Partial<Response> | null;
   readonly client?: ExtraClient;

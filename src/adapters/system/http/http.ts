@@ -177,7 +177,9 @@ const describeRequestFailure = (
   options: HttpOptions,
   deadline: AbortSignal,
 ): readonly [string, HttpFailure?] => {
-  if (options.signal.aborted) return ['the request was cancelled'];
+  const { aborted, reason } = options.signal;
+  const isCallersDeadline = reason instanceof DOMException && reason.name === 'TimeoutError';
+  if (aborted) return [isCallersDeadline ? 'the request timed out' : 'the request was cancelled'];
   if (deadline.aborted) return [`no response within ${options.timeoutMs / 1000}s`, 'timeout'];
   if (!(error instanceof Error)) return ['the request failed'];
   const { code, type } = getErrorCodeAndType(error);

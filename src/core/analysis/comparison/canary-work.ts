@@ -139,6 +139,9 @@ export const mustCanaryWork = (rollout: Rollout, spec: PlannedCounter, metric: M
   const { traffic } = metric;
   const isIdleAccepted = !isFromPreset(spec) && spec.onNoData === 'ignore' && plan.capabilities.splitUnit === 'pods';
   const mayStayIdle = isIdleAccepted || spec.origin === 'added';
-  const isIdle = traffic !== undefined && findCanaryIdlePeriod(traffic, plan, [])?.hasAnswered === false;
+  const idle = traffic === undefined ? null : findCanaryIdlePeriod(traffic, plan, []);
+  // Without a router, a connection may come to the canary and leave it again.
+  const mayHaveLostClients = spec.origin === 'added' && plan.capabilities.splitUnit === 'pods';
+  const isIdle = idle !== null && (!idle.hasAnswered || mayHaveLostClients);
   return canAnswer(spec, 'share') && !(mayStayIdle && isIdle) && !isOutcounted(rollout, spec, metric);
 };

@@ -244,10 +244,12 @@ export const findUnansweredEvidence = (
     cause = `The service's total fell too, so about ${share} ${isSticky ? 'of all requests ' : ''}seem to get no response`;
   }
   const minLogOddsToHold = isSticky ? MIN_LOG_ODDS_OF_BYPASS : -MIN_LOG_ODDS_OF_BYPASS;
+  // A single period has nothing to be compared with, however long it is held.
+  const canTimeDecide = totals.length > 1 || seemsTotalLower(rollout, metric);
   return {
     signal: 'unanswered',
     evidenceScore: Math.exp(Math.min(isMeasured ? MAX_LOG_ODDS : 0, logOdds)),
-    needsMoreTime: rollout.phase === 'progressing' && logOdds > minLogOddsToHold,
+    needsMoreTime: rollout.phase === 'progressing' && canTimeDecide && logOdds > minLogOddsToHold,
     failures: due - answered,
     explanation: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests${formatProbeCondition(metric)}. ${cause}`,
     symptom: {

@@ -111,11 +111,13 @@ const getStepVerificationLevel = (rollout: Rollout, record: StepRecord): Verific
 
 export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric => {
   const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
+  // A step may end without this metric's data. Its last counts would then look like a lack of traffic.
+  const outage = spec?.onNoData === 'ignore' && metric.verdict.kind === 'pending' ? metric.noDataReason : null;
   const common = {
     name: metric.name,
     verdict: metric.verdict.kind,
     odds: metric.verdict.evidenceScore,
-    explanation: metric.verdict.explanation,
+    explanation: outage ?? metric.verdict.explanation,
     ...(spec?.kind === 'latency' && formatStepLatency(spec, metric)),
   };
   if (spec === undefined || spec.kind === 'measured') {

@@ -1,6 +1,7 @@
 import { readObjects } from '../../../base/calls/read-objects.ts';
 import { type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects.ts';
 import { createObjectRef } from '../../../base/kube/refs.ts';
+import { FAILED_KEY } from '../../../base/model/count-keys.ts';
 import type { UnsharedLogErrors } from '../../../base/model/logs.ts';
 import type { PodNote } from '../../../base/model/outcome.ts';
 import {
@@ -9,6 +10,7 @@ import {
   type PodDiagnostics,
   type PodResourceUsage,
 } from '../../../base/model/pod-diagnostics.ts';
+import { getRouteCount, listCountedRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { getReachedStepWeight } from '../../../base/model/trickle.ts';
@@ -83,7 +85,13 @@ export const readPodDiagnostics = async (
   const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
   const logErrors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readLogs('stable')) : [];
   const lastStepWeight = rollout.record.steps.map(getReachedStepWeight).at(-1) ?? 0;
-  const logLines = explainOpaqueRoutes(JSON.stringify([rollout.reason, rollout.record.steps]), canaryLogs);
+  const failedRoutes = rollout.analysis.metrics.flatMap(({ counts }) =>
+    listCountedRoutes(counts?.canary ?? {}).filter(
+      (route) => getRouteCount(counts?.canary ?? {}, FAILED_KEY, route) > 0,
+    ),
+  );
+  const reported = JSON.stringify([rollout.reason, rollout.record.steps, failedRoutes]);
+  const logLines = explainOpaqueRoutes(reported, canaryLogs);
   const routes = logLines.length > 0 && { routes: { logLines } };
   return { lastStepWeight, resourceUsage: { stable, canary }, logErrors, ...routes };
 };
