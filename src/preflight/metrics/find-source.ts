@@ -1,5 +1,6 @@
 // Looks for stable's requests in one source that nobody asked for.
 
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import { hasErrors } from '../../base/findings/finding.ts';
 import type { EvidenceSpec, MetricSpec, PresetSpec } from '../../base/model/metric-spec.ts';
 import type { ProvidersSpec } from '../../base/model/providers-spec.ts';
@@ -52,6 +53,17 @@ export const findSource = async (
   if (hasErrors(check.findings)) return null;
   const { history } = await reader.readSamples(drafts);
   return drafts.some((draft) => areCountersShared(findMetricSample(history, draft))) ? null : { drafts, check };
+};
+
+/** Warns if Prometheus gave no source because it does not answer. A wrong address would otherwise stay unnoticed. */
+export const checkPrometheusAnswers = async (
+  { input, provider, bind }: StableReader,
+  report: ReportFinding,
+): Promise<void> => {
+  if (input.spec.providers.prometheus === null) return;
+  const reportOutage: ReportFinding = (_, { message }) =>
+    report('prometheus-not-read', { where: 'prometheus', message, advice: 'Check the address and its credentials.' });
+  await createSeriesLookupBySelector(provider, bind, input, reportOutage)('up{pod=~"{{pods}}"}');
 };
 
 /** True if Prometheus has request counters of the pods that stable's have just replaced. It will soon have theirs too. */

@@ -9,7 +9,7 @@ import type { PlanInputs } from '../../core/rollout/plan.ts';
 import { addSources, canAddSources, hasMetricsList, withoutCeilingNearStable } from './add-sources.ts';
 import { findOldestStablePodCreationTime, retryUntilNewPodsAreScraped } from './await-scrapes.ts';
 import { calibrateMetrics, getStableSamplesForMetric, withoutProbeTraffic } from './calibrate-metrics.ts';
-import { findSource, wereEarlierPodsScraped } from './find-source.ts';
+import { checkPrometheusAnswers, findSource, wereEarlierPodsScraped } from './find-source.ts';
 import { checkListedMetrics, checkOwnSelectors, checkUnusableMetrics } from './listed-metrics.ts';
 import { withCountedScrapes, withDetectedLabelsAndProbes, withProvenProbes } from './preset-signals.ts';
 import type { MetricsCheckInput, StableReader } from './stable-reader.ts';
@@ -71,6 +71,9 @@ const validateMetricsOnce = async (
   const added = input.hasController ? { metrics: [], checks: [] } : await addSources(search);
   const metrics = [...list.listed, ...added.metrics];
   findings.push(...checkUnusableMetrics(spec, list.unusable, metrics));
+  const readsPrometheus = metrics.some(({ source }) => source === 'router' || source === 'app');
+  if (!hasMetricsList(spec) && !input.hasController && canAddSources(search) && !readsPrometheus)
+    await checkPrometheusAnswers(reader, reportTo(findings));
   if (metrics.length === 0) {
     const lacksSource = !hasMetricsList(spec) && canAddSources(search) && (await wereEarlierPodsScraped(reader));
     return { ...EMPTY_METRICS_RESULT, findings, lacksSource };

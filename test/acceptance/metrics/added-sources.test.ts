@@ -82,6 +82,7 @@ describe('without `metrics`', () => {
 
     expect(run, run.summary).toMatchObject({ status: 'promoted', analysed: 'false' });
     expect(run.seconds).toBeLessThan(330);
+    expect(run.summary).toContain('503');
   });
 
   test('waits for the first scrape of the pods that a hotfix has just started', async () => {

@@ -165,6 +165,9 @@ export const CONFIG_CATALOG = {
   'metrics-not-configured': defineConfigWarning(
     'No source of request counts was found, so only the pods can trigger a rollback. Set `prometheus`, or write an access log to stdout.',
   ),
+  'prometheus-not-read': defineConfigWarning(
+    'Prometheus did not answer, and no listed metric needs it. The release goes on with the other sources. Check `prometheus` and its credentials.',
+  ),
   'invalid-metric': defineConfigError(
     'An item of `metrics`, its query or its `store` is invalid. Fix it at the reported position.',
   ),

@@ -137,7 +137,8 @@ const estimateRequestRateBypassingRoute = (
 export const findBypassTraffic = (rollout: Rollout): BypassTraffic | null => {
   const { plan, record } = rollout;
   const { bypassedRequests, metrics } = rollout.analysis;
-  if (plan.capabilities.splitUnit === 'pods') return null;
+  const metric = metrics.find(({ name }) => name === findRequestCountMetric(plan)?.name);
+  if (plan.capabilities.splitUnit === 'pods' || metric === undefined || !areCountsComplete(metric)) return null;
   if (bypassedRequests !== null) {
     if (bypassedRequests.requests < MIN_BYPASS_REQUESTS || doSessionsStayOnStable(plan.target, ALL_TRAFFIC))
       return null;
@@ -146,8 +147,7 @@ export const findBypassTraffic = (rollout: Rollout): BypassTraffic | null => {
   const lastPassedStep = record.steps.findLast(({ verdict }) => verdict === 'passed');
   if (lastPassedStep === undefined || doSessionsStayOnStable(plan.target, lastPassedStep.weight)) return null;
   // The canary's share is also low if it loses requests. They bypassed the route only if stable's count has them.
-  const metric = metrics.find(({ name }) => name === findRequestCountMetric(plan)?.name);
-  if (metric === undefined || !areCountsComplete(metric) || seemsTotalLower(rollout, metric)) return null;
+  if (seemsTotalLower(rollout, metric)) return null;
   const perSecond = estimateRequestRateBypassingRoute(plan, lastPassedStep);
   return perSecond === 0 ? null : { perSecond, measuredAtWeight: lastPassedStep.weight };
 };
