@@ -138,6 +138,8 @@ const rewriteMatcher = (matcher: SourceLabelMatcher, metric: string, names: Cana
       ? `${label}=~"{{pods}}"`
       : null;
   if (hasHash || names.canaryOnlyLabels[label] === value) return buildPodLabelMatcher(metric);
+  // An alert about a service has no pod label, so a matcher for the canary's pods would never select it.
+  if (metric.startsWith('ALERTS')) return null;
   const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
   if (podValue !== null) return formatSourceLabelMatcher({ ...matcher, value: podValue });
   if (WORKLOAD_LABEL_PATTERN.test(label)) return namesWorkload ? `${label}="{{deployment}}"` : null;

@@ -14,8 +14,15 @@ import type { Target } from '../../base/model/target.ts';
 import type { ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
 import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { parseAggregatedRatio } from '../../base/promql/counter-ratios.ts';
-import { parsePromql } from '../../base/promql/expression.ts';
+import {
+  hasVersionPlaceholder,
+  listExpressionSelectors,
+  parsePromql,
+  type SelectorExpression,
+} from '../../base/promql/expression.ts';
+import { isStatusLabel } from '../../base/promql/statuses.ts';
 import { ALL_TRAFFIC } from '../../base/util/units.ts';
+import { classifyWork } from '../queries/counted-work.ts';
 import { AUTO_PRESET } from './preset-findings.ts';
 import { resolvePresetMetric } from './resolve-metrics.ts';
 
@@ -71,10 +78,25 @@ const findFailureLimit = (
   return ratio > 0 && ratio < 1 ? ratio : null;
 };
 
-/** Returns the failure ratio that a query accepts, if its provider computes it from status codes. */
-const findAcceptedFailureRatio = (metric: PlannedMetric): number | null => {
+/** Labels that say whose series they are. Any other label may select a route or a dependency. */
+const OWNER_LABEL_PATTERN = /^(?:(?:kubernetes_|exported_)?namespace|job|app|service|container|cluster|reporter)$/;
+
+const selectsAllRequests = ({ text, matchers }: SelectorExpression, target: Target): boolean =>
+  classifyWork(text, [], target) === 'requests' &&
+  matchers.every(
+    (matcher) =>
+      matcher.operator.startsWith('!') ||
+      hasVersionPlaceholder(matcher) ||
+      isStatusLabel(matcher.label) ||
+      OWNER_LABEL_PATTERN.test(matcher.label),
+  );
+
+/** Returns the share of all the service's requests that a query lets fail, if its provider computes that ratio. */
+const findAcceptedFailureRatio = (metric: PlannedMetric, target: Target): number | null => {
   if (metric.kind !== 'measured' || metric.dryRun || !canAnswer(metric, 'success')) return null;
-  const ratio = parseAggregatedRatio(parsePromql(metric.query));
+  const expression = parsePromql(metric.query);
+  if (!listExpressionSelectors(expression).every((selector) => selectsAllRequests(selector, target))) return null;
+  const ratio = parseAggregatedRatio(expression);
   if (ratio?.numeratorOutcome == null) return null;
   const [none, all] = ratio.valueRange;
   const [healthy, broken] = ratio.numeratorOutcome === 'failures' ? [none, all] : [all, none];
@@ -84,7 +106,7 @@ const findAcceptedFailureRatio = (metric: PlannedMetric): number | null => {
 type ErrorLimits = Pick<PresetSpec, 'ceiling' | 'floor' | 'slo'>;
 
 /** A query's threshold is both limits: the team accepts any rate below it, and none above it. */
-const findErrorLimits = (metrics: readonly PlannedMetric[]): ErrorLimits | null => {
+const findErrorLimits = (metrics: readonly PlannedMetric[], target: Target): ErrorLimits | null => {
   for (const counter of metrics.map(findWholeCounter)) {
     if (counter?.kind !== 'counted' || counter.work !== 'requests') continue;
     if (counter.judge === 'comparison') return { ceiling: counter.ceiling, floor: counter.floor, slo: counter.slo };
@@ -92,9 +114,9 @@ const findErrorLimits = (metrics: readonly PlannedMetric[]): ErrorLimits | null 
     const limit = formula.statistic === 'failure-ratio' ? findFailureLimit(formula, counter.gate) : null;
     if (limit !== null) return { ceiling: limit, floor: limit, slo: null };
   }
-  // Another query may be about one pod or route, so its threshold is no ceiling for the whole service.
-  const floor = metrics.map(findAcceptedFailureRatio).find((ratio) => ratio !== null);
-  return floor === undefined ? null : { ceiling: null, floor, slo: null };
+  // Another query may be about the worst pod, so its threshold is no ceiling for the whole service.
+  const floors = metrics.flatMap((metric) => findAcceptedFailureRatio(metric, target) ?? []);
+  return floors.length === 0 ? null : { ceiling: null, floor: Math.min(...floors), slo: null };
 };
 
 /** An added source obeys the team's opt-outs, and does not overrule what the team counts as a failure. */
@@ -119,7 +141,11 @@ const buildSettings = (search: SourceSearch): PresetSpec => ({
   replicaLabels: search.spec.metrics[0]?.replicaLabels ?? DEFAULT_REPLICA_LABELS,
   disabledChecks: listDisabledChecks(search),
   bound: null,
-  ...(findErrorLimits([...search.listed, ...search.unusable]) ?? { ceiling: null, floor: null, slo: null }),
+  ...(findErrorLimits([...search.listed, ...search.unusable], search.target) ?? {
+    ceiling: null,
+    floor: null,
+    slo: null,
+  }),
 });
 
 /** True if the list stops a canary that fails requests, and one that drops them unless the team has turned that off. */

@@ -99,14 +99,14 @@ describe('a worker', () => {
   );
 
   test(
-    'that also has a few users is a web app, and keeps its HTTP preset',
+    'that also has a few users is a web app, and keeps its request metrics',
     inShop(EMPTY_CLUSTER, async (shop) => {
       shop.cluster.apply([buildServiceManifest('app')]);
       await startWorker(shop, { __name__: 'jobs_total', result: 'ok' }, {});
       shop.traffic.start({ rps: 0.05, target: 'service/app' });
       await waitMs(300_000);
 
-      expect((await runInit(shop)).config.metrics).toEqual([{ preset: 'http' }]);
+      expect((await runInit(shop)).config.metrics).toEqual([{ preset: 'auto' }]);
     }),
   );
 

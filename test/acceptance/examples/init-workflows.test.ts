@@ -95,8 +95,8 @@ describe('`require-analysis`', () => {
 
   test.for([
     ['for the logs fallback', {}, {}, {}, 'logs'],
-    ['for a dry-run analysis', { rps: 100 }, { mode: 'dry-run' }, {}, 'http'],
-    ['under Flagger', { rps: 100 }, {}, FLAGGER, 'http'],
+    ['for a dry-run analysis', { rps: 100 }, { mode: 'dry-run' }, {}, 'auto'],
+    ['under Flagger', { rps: 100 }, {}, FLAGGER, 'auto'],
   ] as const)('is left out %s', ([, options, flags, metadata, preset]) =>
     inShop(options, async (shop) => {
       const stable = shop.object('Deployment', 'checkout');

@@ -120,6 +120,10 @@ describe("with the team's own list", () => {
     ['own counters', OWN_COUNTERS],
     ["the app's preset", '- preset: http'],
     ['only a latency', P99_QUERY],
+    [
+      'a lenient query about one route',
+      `- { name: search, query: 'max(${ERROR_RATE.replaceAll('sum(', 'sum by (pod) (').replaceAll(PODS, `${PODS}, handler="/search"`)}) or vector(0)', max: 30% }`,
+    ],
   ])('stops dropped connections that the router counts and %s does not', async (_, metrics) => {
     const run = await release({ ...BEHIND_TRAEFIK, change: breakShare(0.2, STATUS_DROPS) }, metrics);
 

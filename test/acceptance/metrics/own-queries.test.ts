@@ -56,7 +56,7 @@ describe('a recognised query', () => {
   test('promotes a good version without a warning, in at most 1.2 times as long as a preset', async () => {
     const own = await release([errorRate(), quantile()], { routerExporter: 'traefik' });
 
-    expect(own.steps[0]?.metrics.map(({ name }) => name)).toEqual(['errors', 'latency']);
+    expect(own.steps[0]?.metrics.map(({ name }) => name)).toEqual(['errors', 'latency', 'traefik: failures']);
     expect(own).toMatchObject({ status: 'promoted', warnings: [] });
     expect(own.seconds).toBeLessThanOrEqual(1.2 * (await release([{ preset: 'auto' }])).seconds);
   });

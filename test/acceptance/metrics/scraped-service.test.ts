@@ -161,9 +161,9 @@ describe.concurrent("the canary's copy of the Service through which Prometheus d
   );
 
   test(
-    'does not copy the metrics Service for a release without metrics',
+    'does not copy the metrics Service for a release without Prometheus',
     inShopWithServiceMonitor(async (shop) => {
-      const release = await shop.release({ command: 'plan' });
+      const release = await shop.release({ command: 'plan', prometheus: '' });
 
       expect(release.outputs['status'], release.stdout).toBe('planned');
       expect(release.everything).not.toContain(COPY_NAME);

@@ -136,10 +136,10 @@ test(
 test(
   "a step that is cancelled while it finishes another release's promotion is not green",
   inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
-    const earlier = startShopRelease(shop, { drain: '5s' });
+    const earlier = startShopRelease(shop, { drain: '5s', prometheus: '' });
     await earlier.waitForLogLine(DRAINING);
     await earlier.die();
-    const run = startShopRelease(shop, { until: 'verdict', image: NEXT_IMAGE }, LONG_TIMEOUT);
+    const run = startShopRelease(shop, { until: 'verdict', image: NEXT_IMAGE, prometheus: '' }, LONG_TIMEOUT);
     await run.waitForLogLine(DRAINING);
 
     expectStatus(await run.cancel(), 'rejected', 'cancelled', 1);

@@ -122,7 +122,11 @@ test("analyses each service with its own metrics, and reports under the first on
     const release = await team.deploy(buildGroupRelease('2', { api: '2-bad50' }), inputs);
 
     expectStatus(release, 'rolled-back', 'metric-failed', 1);
-    expect(release.result.services?.map(({ steps }) => steps[0]?.metrics.length)).toEqual([0, 1, 0]);
+    expect(release.result.services?.map(({ steps }) => steps[0]?.metrics.map(({ name }) => name))).toEqual([
+      ['http: failures', 'http: latency'],
+      ['errors'],
+      ['http: failures', 'http: latency'],
+    ]);
     expect(release.result.reason).toMatch(/^api: /);
     expect(new Set(team.github.statuses.map(({ context }) => context))).toEqual(new Set(['canary-rollout/shop/web']));
     for (const name of GROUP_SERVICES) expect(release.summary).toContain(`| \`${name}\` |`);

@@ -234,6 +234,11 @@ describe('a Prometheus metric', () => {
       { successCondition: 'result[0] <= 9' },
       { query: 'max(kafka_lag{group="web"})', max: 9 },
     ],
+    [
+      'sum(ALERTS{app="web"})',
+      { failureCondition: 'result[0] > 0' },
+      { query: 'sum(ALERTS{app="web"}) or vector(0)', max: 0 },
+    ],
     ['sum(ALERTS)', { failureCondition: 'result[0] > 0' }, { query: 'sum(ALERTS) or vector(0)', max: 0 }],
     ['ALERTS', { successCondition: 'len(result) == 0' }, { query: 'count(ALERTS) or vector(0)', max: 0 }],
     ['ALERTS', { failureCondition: 'len(result) > 0' }, { query: 'count(ALERTS) or vector(0)', max: 0 }],

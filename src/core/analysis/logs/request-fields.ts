@@ -79,9 +79,9 @@ const USER_AGENT_KEYS = listKeys(
 const CLIENT_KEYS = listKeys(
   'remote_addr remote_ip client.ip client.address req.remoteAddress httpRequest.remoteIp ip',
 );
-const LOGGER_KEYS = listKeys(
-  'logger log.logger logger_name name component SourceContext span.kind kind direction type',
-);
+const LOGGER_KEYS = listKeys('logger log.logger logger_name SourceContext span.kind direction');
+/** These name a logger in some formats, and the app or an error in others. */
+const VAGUE_LOGGER_KEYS = listKeys('name component kind type');
 const MESSAGE_KEYS = listKeys('msg message event');
 
 const findField = (fields: LogFields, keys: readonly string[]): string | undefined =>
@@ -112,17 +112,19 @@ const OUTGOING_LOGGER_PATTERN = /client|outgoing|outbound|egress|axios|undici|ht
 const OUTGOING_MESSAGE_PATTERN =
   /^(?:[a-z]{1,20} ){0,2}(?:outgoing|outbound|egress|external|calling|called|sending|fetch|http client|upstream (?:call|request|response|roundtrip))/i;
 
+const namesOutgoingLogger = (fields: LogFields, keys: readonly string[]): boolean =>
+  keys.some((key) => OUTGOING_LOGGER_PATTERN.test(fields.get(key) ?? ''));
+
 /**
- * A line that names its client is an incoming request, whatever its message says. gin-contrib/zap logs a failed request
- * with the handler's error as the message, such as "failed to fetch user".
+ * A line that names its client needs a clear sign. gin-contrib/zap logs a failed request with the handler's error as the
+ * message, such as "failed to fetch user".
  */
 const isOutgoingCall = (fields: LogFields): boolean => {
+  const message = findLogMessage(fields);
   if (fields.get('upstreamcluster')?.startsWith('outbound|')) return true;
+  if (namesOutgoingLogger(fields, LOGGER_KEYS) || /^(?:outgoing|outbound|egress)\b/i.test(message)) return true;
   if (findField(fields, CLIENT_KEYS) !== undefined) return false;
-  return (
-    LOGGER_KEYS.some((key) => OUTGOING_LOGGER_PATTERN.test(fields.get(key) ?? '')) ||
-    OUTGOING_MESSAGE_PATTERN.test(findLogMessage(fields))
-  );
+  return namesOutgoingLogger(fields, VAGUE_LOGGER_KEYS) || OUTGOING_MESSAGE_PATTERN.test(message);
 };
 
 const DURATION_KEY_PATTERN =

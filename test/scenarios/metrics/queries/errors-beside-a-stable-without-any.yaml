@@ -1,4 +1,4 @@
-scenario: a bad version is rolled back for lack of data if `max-increase` has no stable errors, and the report suggests `max`
+scenario: if `max-increase` has no stable errors to compare with, the app's error rate stops a bad version
 source: https://github.com/spinnaker/kayenta/issues/377
 base: [deployment, service, httproute]
 with:
@@ -10,7 +10,6 @@ with:
       max-increase: 10%
   no-data-timeout: "30s"
 users: httproute/web
-ends: rolled-back metric-no-data
+ends: rolled-back metric-failed
 rules: [query-stable-zero]
-shows: ["for stable; add `max`"]
 hides: ["on-no-data: ignore"]

@@ -1,4 +1,4 @@
-scenario: a query on an `app` label that the canary does not have keeps its threshold, and has no value for the canary
+scenario: a query on an `app` label that the canary does not have keeps its threshold, and has no value for the canary, which the app's error rate stops
 source: https://github.com/fluxcd/flagger/issues/402
 base: [deployment, service]
 with:
@@ -15,7 +15,7 @@ relabel:
   - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: rejected_requests }
 users: virtualservice/web
 ends: rolled-back metric-failed
-result: { steps: [{ metrics: [{ canary: null }] }, { metrics: [{ canary: null }] }] }
+result: { steps: [{ metrics: [{ canary: null }, { name: 'http: failures', verdict: failed }] }] }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

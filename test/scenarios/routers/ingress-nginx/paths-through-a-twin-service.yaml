@@ -3,6 +3,7 @@ source: https://github.com/kubernetes/ingress-nginx/issues/4028
 base: [deployment-own-registry, service, auto-metrics]
 with:
   service: web
+  interval: 10s
 users: ingress/web
 ends: promoted completed
 rules: [bypass-service, preset-auto-selected, router-end-of-life]

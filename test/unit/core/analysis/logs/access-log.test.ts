@@ -120,6 +120,10 @@ test.each([
   ['httpx', 'INFO:httpx:HTTP Request: GET https://api.test/pay "HTTP/1.1 500 Internal Server Error"'],
   ['a client with a whole URL', json({ method: 'GET', url: 'https://api.test/pay', status: 500 })],
   ["a client's logger", json({ logger: 'http-client', method: 'GET', path: '/pay', status: 500 })],
+  [
+    "a client's logger with the user's address",
+    json({ logger: 'http.client', method: 'GET', path: '/', status: 503, ip: '10.0.0.7' }),
+  ],
   ["a client's message", 'level=info msg="outgoing request" method=GET path=/pay status=500'],
   ['a job', json({ msg: 'job done', path: '/data/a.csv', status: 500 })],
   ["nginx's error log", '2027/01/09 14:00:00 [error] 7#7: upstream timed out, request: "GET /pay HTTP/1.1", host: "a"'],
