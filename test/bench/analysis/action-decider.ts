@@ -240,9 +240,10 @@ const advanceStepClock = (
 
 /** Builds only those fields of a rollout that `isStepClockStopped` reads. */
 const buildRolloutForStepClock = (verdict: MetricVerdict): Rollout => {
+  const quality = { stable: 'complete', canary: 'complete' };
   const partialRollout = {
     plan: { target: {}, steps: [], analysis: { mode: 'decide' }, metrics: [SIMULATED_ERROR_METRIC] },
-    analysis: { metrics: [{ name: SIMULATED_ERROR_METRIC.name, verdict, noDataSince: null }] },
+    analysis: { metrics: [{ name: SIMULATED_ERROR_METRIC.name, verdict, quality, noDataSince: null }] },
     control: { paused: null },
     record: { steps: [] },
     checks: {},

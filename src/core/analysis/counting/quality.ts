@@ -6,6 +6,7 @@ import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { maxBy, sumBy } from '../../../base/util/sums.ts';
+import type { Ms } from '../../../base/util/units.ts';
 import { groupByPod } from '../service/history.ts';
 import { listRequestSeries } from './new-series.ts';
 
@@ -19,26 +20,46 @@ const findHighestValue = (points: Series['points']): number => maxBy(points, ([,
 export const findBusiestPoints = (series: readonly Series[]): Series['points'] =>
   series.toSorted((a, b) => findHighestValue(b.points) - findHighestValue(a.points))[0]?.points ?? [];
 
+/** The clocks of two Prometheus replicas are assumed to differ by less than this. */
+const MAX_REPLICA_LAG_MS: Ms = 10_000;
+
+/** One restart makes up to two scrapes of each of two replicas look like a fall. */
+const MAX_FALLS_OF_ONE_RESTART = 4;
+
 /**
- * True if a series shows the counters of several worker processes in turn, as when they share one metrics port.
- *
- * After a restart, a counter begins near 0 and climbs by one scrape's requests. Shared counters leap instead. They fall
- * to a value that no new process could have, or rise as far in one scrape. Two Prometheus replicas that answer in turn
- * are ruled out, because with them every second point still rises.
+ * True if a counter keeps falling further than a lagging Prometheus replica or one restart explains. If two replicas
+ * answer in turn, every second point still rises.
  */
-const isSharedByWorkers = (points: Series['points']): boolean => {
-  const values = points.map(([, value]) => value);
-  let [leaps, fallsOverTwoScrapes, highest] = [0, 0, 0];
-  for (const [index, value] of values.entries()) {
-    const previous = values[index - 1] ?? value;
+const keepsFalling = (points: Series['points']): boolean => {
+  const falls = points.flatMap(([at, value], index) => {
+    const beforeLastPoint = points.slice(0, Math.max(0, index - 1));
+    const [, earlierValue = 0] = beforeLastPoint.findLast(([earlier]) => earlier <= at - MAX_REPLICA_LAG_MS) ?? [];
+    return value < earlierValue ? [{ at, index }] : [];
+  });
+  const [first, last] = [falls[0], falls.at(-1)];
+  if (first === undefined || last === undefined) return false;
+  return last.index - first.index >= MAX_FALLS_OF_ONE_RESTART && last.at - first.at > 2 * MAX_REPLICA_LAG_MS;
+};
+
+/**
+ * After a restart, a counter begins near 0 and climbs by one scrape's requests. Shared counters leap instead. They fall
+ * to a value that no new process could have, or rise as far in one scrape.
+ */
+const countLeaps = (points: Series['points']): number => {
+  let [leaps, highest] = [0, 0];
+  for (const [index, [, value]] of points.entries()) {
+    const previous = points[index - 1]?.[1] ?? value;
     const hasFallen = Math.min(value, previous) < highest;
     highest = Math.max(highest, value);
     const increase = value < previous ? value : value - previous;
     if (hasFallen && 2 * increase > highest) leaps += 1;
-    if (value < (values[index - 2] ?? 0)) fallsOverTwoScrapes += 1;
   }
-  return leaps >= MIN_LEAPS && fallsOverTwoScrapes >= 2;
+  return leaps;
 };
+
+/** True if a series shows the counters of several worker processes in turn, as when they share one metrics port. */
+const isSharedByWorkers = (points: Series['points']): boolean =>
+  countLeaps(points) >= MIN_LEAPS && keepsFalling(points);
 
 /** All pods of a version run as many workers. A single pod among many has another problem. */
 const MIN_SHARE_OF_PODS = 1 / 3;

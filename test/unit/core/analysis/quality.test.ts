@@ -43,6 +43,7 @@ describe("stable's history", () => {
     ['one restart', (scrape) => 10 * (scrape % 40)],
     ['a worker that is replaced every 500 requests', (scrape) => (70 * scrape) % 500],
     ['two Prometheus replicas that respond in turn', (scrape) => 900 - 25 * (scrape % 2) + 10 * scrape],
+    ['two replicas and one restart', (scrape) => 30 + 10 * (scrape % 40) - 25 * (scrape % 2)],
   ])('has no shared counters with %s', (_, counter) => {
     expect(areCountersShared(toSample(toSeries(counter)))).toBe(false);
   });
