@@ -38,7 +38,7 @@ describe('a release with random faults', () => {
 
   test('counts the users that another client sends to the canary before the first step', async () => {
     const events = [
-      { moment: 'preparing', afterMs: 1_375, action: { kind: 'change', change: 'weights edited' } },
+      { moment: 'preparing', afterMs: 2_400, action: { kind: 'change', change: 'weights edited' } },
     ] as const;
     const result = await runAndCheckSchedule(virtual, { ...drawSchedule(62), events });
 

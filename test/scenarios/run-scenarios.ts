@@ -4,6 +4,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { waitMs } from '../acceptance/harness/lifecycle.ts';
 import { inShop, type ReleaseRun, type Shop, type StepInputs } from '../acceptance/harness/shop.ts';
 import { AUDIT_CHECKS } from '../audit/index.ts';
+import { chooseCaseCount } from '../case-sampling.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { PrometheusOptions } from '../sandbox/prometheus/index.ts';
 import { virtualAction } from '../virtual-world.ts';
@@ -64,7 +65,13 @@ const countServingDeployments = ({ traffic }: Shop): number =>
 
 const FINAL_STATUS_PATTERN = /^(promoted|rolled-back|aborted|unchanged|rejected|planned)/;
 
-const registerScenarioTest = (file: string): void => {
+/** Without `metrics`, Prometheus starts the default analysis, which triples the cost. So only a sample gets it. */
+const getsPrometheus = (scenario: ClusterScenario, index: number): boolean => {
+  const isAboutMetrics = /metrics|prometheus/.test(JSON.stringify([scenario.file, scenario.with, scenario.files]));
+  return scenario.users !== undefined && (isAboutMetrics || index % chooseCaseCount(10, 1) === 0);
+};
+
+const registerScenarioTest = (file: string, index: number): void => {
   const scenario = loadScenario(file);
   test(
     `${scenario.name}: ${scenario.scenario}`,
@@ -92,7 +99,7 @@ const registerScenarioTest = (file: string): void => {
         preexisting.has(leftover) ||
         // A `canary-deployment` gets new pods.
         new RegExp(`^(Pod|ReplicaSet) ${scenario.with['canary-deployment']}-`).test(leftover);
-      const inputs = { ...(scenario.users === undefined && { prometheus: '' }), ...scenario.with };
+      const inputs = { prometheus: getsPrometheus(scenario, index) ? shop.prometheus.url : '', ...scenario.with };
       const run = await runScenarioStep({ ...scenario, with: inputs }, buildPlaceholderValues(shop), shop.release);
 
       if (process.env['RECORD']) writeRunRecording(process.env['RECORD'], scenario.name, shop, run);
@@ -114,5 +121,6 @@ const PART_COUNT = 4;
 /** Each scenario starts at the same time and with the same seed, so that its recording depends on no other. */
 export const registerScenarioPart = (part: number): void => {
   beforeEach(() => virtualAction.restart(1));
-  for (const file of listScenarioFiles().filter((_, index) => index % PART_COUNT === part)) registerScenarioTest(file);
+  const files = listScenarioFiles().filter((_, index) => index % PART_COUNT === part);
+  files.forEach(registerScenarioTest);
 };

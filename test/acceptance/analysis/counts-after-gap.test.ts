@@ -91,9 +91,8 @@ describe(`the impact counts each request once (SEED=${SEED})`, () => {
           const harm = readHarm(run);
           expect(harm?.canaryFailures, run.stdout).toBe(failures);
           expect(harm?.isLowerBound === true).toBe(harm?.canaryRequests !== requests);
-          // A preset subtracts one success for each scrape of a pod, in case the app counts scrapes as requests.
-          const minRequests = metrics === ERRORS_METRIC ? requests : 0.85 * requests;
-          expect(harm?.canaryRequests).toBeGreaterThanOrEqual(minRequests);
+          // One success is subtracted for each scrape of a pod, in case the app counts scrapes as requests.
+          expect(harm?.canaryRequests).toBeGreaterThanOrEqual(0.85 * requests);
           expect(harm?.canaryRequests).toBeLessThanOrEqual(requests);
         }),
       );

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { type Change, chainChanges, warmUpByRequests } from '../../sandbox/app/faults.ts';
 import { type AppSandbox, runWithRealisticApp } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
+import { waitMs } from '../harness/lifecycle.ts';
 import { getCanaryWeight, getScenario, signalAfterLogLine } from '../harness/realistic-scenarios.ts';
 
 const SLOW_START_LINE = /Stable's new pods were last measured/;
@@ -36,6 +37,8 @@ const OVERLOADED_STABLE: Scenario = {
   },
 };
 
+const POLL_MS = 1_000;
+
 /** Releases, and lists the percentages that the router gave the canary. */
 const releaseAndListWeights = async (app: AppSandbox, controls = {}) => {
   const weights: number[] = [];
@@ -43,8 +46,11 @@ const releaseAndListWeights = async (app: AppSandbox, controls = {}) => {
     const backends = app.sandbox.cluster.dataPlane.rules.get('httproute/shop/checkout')?.[0]?.backends ?? [];
     const percent = (100 * getCanaryWeight(app)) / backends.reduce((sum, { weight }) => sum + weight, 0);
     if (percent !== (weights.at(-1) ?? 0)) weights.push(percent);
-  }, 1_000);
-  const { run, harmed } = await app.release({ trickle: 'false' }, controls).finally(() => clearInterval(timer));
+  }, POLL_MS);
+  const { run, harmed } = await app.release({ trickle: 'false' }, controls);
+  // A run that halts may end before the timer has seen its last weight.
+  await waitMs(2 * POLL_MS);
+  clearInterval(timer);
   return { status: run.outputs['status'], weights, harmed, log: run.stdout };
 };
 

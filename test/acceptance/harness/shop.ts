@@ -168,6 +168,13 @@ const waitUntilReadyForTraffic = async (sandbox: Sandbox, replicas: number): Pro
   await sandbox.until('the gateway', isKnownToGateway);
 };
 
+/**
+ * Without `metrics`, Prometheus starts the default analysis, which is costly. A test that wants it passes `prometheus`.
+ * A command or a workspace may bring metrics from elsewhere.
+ */
+const mayNeedPrometheus = (inputs: StepInputs, { workspace }: { readonly workspace?: string }): boolean =>
+  workspace !== undefined || ['metrics', 'services', 'config', 'command'].some((name) => name in inputs);
+
 export const openShop = async (options: ShopOptions = {}): Promise<Shop> => {
   const sandbox = await startSandbox({
     ...options,
@@ -189,7 +196,8 @@ export const openShop = async (options: ShopOptions = {}): Promise<Shop> => {
       return object;
     },
     release: async (inputs = {}, runOptions = {}) => {
-      const allInputs = { ...DEFAULT_SHOP_INPUTS, prometheus: sandbox.prometheus.url, ...inputs };
+      const prometheus = mayNeedPrometheus(inputs, runOptions) ? sandbox.prometheus.url : '';
+      const allInputs = { ...DEFAULT_SHOP_INPUTS, prometheus, ...inputs };
       const skipPost = options.post !== true;
       const result = await sandbox.run({
         bundle: BUNDLE_PATH,
