@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { waitMs } from '../harness/lifecycle.ts';
 import { AT_WEIGHT_0, MATCH_STEP_OVER, SETTING_WEIGHT_20 } from '../harness/log-lines.ts';
 import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from '../harness/rollout-control.ts';
 import {
@@ -53,6 +54,8 @@ describe.concurrent('a cohort (`match`)', () => {
     inShopWithMatchedUsers(async (shop) => {
       const run = startShopRelease(shop, MATCH_INPUTS);
       await run.waitForLogLine(AT_WEIGHT_0);
+      // A pod's first scrape is not counted, because it may hold requests to the preview.
+      await waitMs(1_000);
       setPodErrorRate(shop, 'checkout-canary', 0.15);
       await run.waitForLogLine(SETTING_WEIGHT_20);
       setPodErrorRate(shop, 'checkout-canary', 0);

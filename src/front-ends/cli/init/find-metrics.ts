@@ -32,6 +32,8 @@ interface QueryService {
   readonly name: RegExp;
   /** The port numbers or names, best first. */
   readonly ports: readonly (number | string)[];
+  /** Set if the Service's name is so common that the port must also have this name. */
+  readonly portName?: string;
   readonly path?: string;
 }
 
@@ -47,8 +49,8 @@ const QUERY_SERVICES: readonly QueryService[] = [
   // Mimir's gateway sets a default tenant, which its query frontend does not.
   { product: 'mimir', name: /mimir.*(?<!store)-(?:gateway|nginx)$/, ports: [80, 8080], path: '/prometheus' },
   { product: 'mimir', name: /mimir.*-query-frontend$/, ports: [8080], path: '/prometheus' },
-  // GoogleCloudPlatform/prometheus-engine, examples/frontend.yaml. Many apps have a `frontend` on another port.
-  { product: 'google', name: /^frontend$/, ports: [9090] },
+  // GoogleCloudPlatform/prometheus-engine, examples/frontend.yaml.
+  { product: 'google', name: /^frontend$/, ports: [9090], portName: 'web' },
   // A name that ends in `prometheus` is a server whatever else it contains, because the Helm release may be called
   // `prometheus-operator`.
   {
@@ -79,7 +81,7 @@ const recogniseQueryService = (service: KubeObject): FoundService | null => {
           (typeof wanted === 'number' && Number(own.targetPort) === wanted),
       ),
     );
-    if (port === undefined) continue;
+    if (port === undefined || (known.portName !== undefined && port.name !== known.portName)) continue;
     const address = `service://${namespace}/${name}:${port.port}${known.path ?? ''}`;
     return { address, installation: `${namespace} ${known.product}`, rank: 2 * index + Number(clusterIP === 'None') };
   }

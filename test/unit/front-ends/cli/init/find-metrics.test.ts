@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
 import { listPrometheusAddresses } from '../../../../../src/front-ends/cli/init/find-metrics.ts';
 
-/** Builds a Service from `name:port`, or from `name:port:headless`. */
+/** Builds a Service from `name:port`, `name:port:headless` or `name:port:headless:portName`. */
 const buildService = (text: string): KubeObject => {
-  const [name = '', port, headless] = text.split(':');
-  const spec = { ports: [{ name: 'http', port: Number(port) }], clusterIP: headless ? 'None' : '10.0.0.1' };
+  const [name = '', port, headless, portName = 'http'] = text.split(':');
+  const spec = { ports: [{ name: portName, port: Number(port) }], clusterIP: headless ? 'None' : '10.0.0.1' };
   return { apiVersion: 'v1', kind: 'Service', metadata: { name, namespace: 'm' }, spec } as KubeObject;
 };
 
@@ -35,8 +35,8 @@ test.each<[string, string[], string[]]>([
     ['mimir-query-frontend:8080', 'mimir-store-gateway:8080'],
     ['mimir-query-frontend:8080/prometheus'],
   ],
-  ["Google's frontend", ['frontend:9090:headless'], ['frontend:9090']],
-  ["no store in an app's frontend", ['frontend:80'], []],
+  ["Google's frontend", ['frontend:9090:headless:web'], ['frontend:9090']],
+  ["no store in an app's frontend", ['frontend:80', 'frontend:9090'], []],
   [
     'a store beside Prometheus',
     ['prometheus-k8s:9090', 'prometheus-operated:9090:headless', 'vmselect-main:8481:headless'],
