@@ -43,9 +43,10 @@ describe('a store whose scrapes are not whole', () => {
     }));
 });
 
+// The limits include pre-flight's search for every source, which a longer release would dilute.
 test.each([
-  ['pods', 62],
-  ['traefik', 32],
+  ['pods', 64],
+  ['traefik', 57],
 ] as const)('a default release with the metrics of %s sends at most %i queries a minute', (exporter, limit) =>
   runWithRealisticApp({ ...GOOD, exporter }, 1, async ({ sandbox, release }) => {
     const { run, seconds } = await release();

@@ -9,7 +9,7 @@ import { compileSelector, type LabelledSeries, type SelectorText } from '../../.
 import { selectsOnlyErrors } from '../../../base/promql/statuses.ts';
 import { findClosestName } from '../../../base/util/name-suggestions.ts';
 import { formatLabelValues, formatSeriesLabels, MAX_EXAMPLE_SERIES } from '../rules/message-format.ts';
-import type { QueryProblem, RunQuery } from './response.ts';
+import type { PrometheusQueryResult, QueryProblem, RunQuery } from './response.ts';
 
 /** The range over which pre-flight reads raw points. It is long enough for a few scrapes at the usual intervals. */
 export const PREFLIGHT_QUERY_RANGE = '5m';
@@ -116,6 +116,24 @@ const selectsBothCanaryAndStablePods = (selector: string, query: BoundQuery): bo
   return (
     query.kind === 'measured' && pods !== undefined && query.query.replaceAll(/=~\s+/g, '=~').includes(`=~${pods}`)
   );
+};
+
+const DIAGNOSIS_LIFETIME_MS = 10_000;
+
+/**
+ * Reuses the recent responses to the `topk` queries that explain an empty selector. Pre-flight tries dozens of presets
+ * with the same metric names, and a search for similar names reads the store's whole index.
+ */
+export const withSharedDiagnoses = (runQuery: RunQuery): RunQuery => {
+  const recent = new Map<string, { readonly response: PrometheusQueryResult; readonly expiry: AbortSignal }>();
+  return async (query, at, signal) => {
+    if (at !== null || !query.startsWith('topk(')) return runQuery(query, at, signal);
+    const known = recent.get(query);
+    if (known !== undefined && !known.expiry.aborted) return known.response;
+    const response = await runQuery(query, at, signal);
+    if (response.ok) recent.set(query, { response, expiry: AbortSignal.timeout(DIAGNOSIS_LIFETIME_MS) });
+    return response;
+  };
 };
 
 const MAX_SIMILAR_METRIC_NAMES = 100;

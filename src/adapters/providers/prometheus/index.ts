@@ -7,6 +7,7 @@ import { fetchRepresentativeSeries, MAX_RAW_SERIES } from './aggregation/size.ts
 import { createCounterPoller, keepWholeScrapes } from './counter-poller.ts';
 import { COUNTER_LOOKBACK_MS, createCounterReaderOpener } from './counter-reader.ts';
 import { type CounterOrLatencyQuery, listCounterSources } from './counter-source.ts';
+import { withSharedDiagnoses } from './findings.ts';
 import { type ListMetricNames, withNamePatternFallback } from './name-patterns.ts';
 import { createPrometheusClient, type QueryOptions } from './query.ts';
 import type { RunQuery } from './response.ts';
@@ -53,11 +54,12 @@ export const createProviderFromQueryRunner = (
 ): MetricsProvider => {
   const runQuery =
     listMetricNames === undefined ? runExpression : withNamePatternFallback(runExpression, listMetricNames);
+  const runCheckQuery = withSharedDiagnoses(runQuery);
   const openReader = createCounterReaderOpener(runQuery, maxRawSeries);
   const pollCounters = createCounterPoller({ runQuery, openReader, fetchFromSameReplica });
   return {
     check: (queries, signal) =>
-      checkPrometheusQueries((query) => (query.kind === 'measured' ? runExpression : runQuery), queries, signal),
+      checkPrometheusQueries((query) => (query.kind === 'measured' ? runExpression : runCheckQuery), queries, signal),
     sample: async (queries, from, to, signal) => {
       const counterQueries = queries.filter((query) => query.kind !== 'measured').filter((query) => !isLookup(query));
       const polled = pollCounters(counterQueries, { from, to }, signal);
