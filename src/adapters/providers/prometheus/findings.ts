@@ -125,13 +125,15 @@ const DIAGNOSIS_LIFETIME_MS = 10_000;
  * with the same metric names, and a search for similar names reads the store's whole index.
  */
 export const withSharedDiagnoses = (runQuery: RunQuery): RunQuery => {
-  const recent = new Map<string, { readonly response: PrometheusQueryResult; readonly expiry: AbortSignal }>();
+  const recent = new Map<string, { readonly response: Promise<PrometheusQueryResult>; readonly expiry: AbortSignal }>();
   return async (query, at, signal) => {
     if (at !== null || !query.startsWith('topk(')) return runQuery(query, at, signal);
     const known = recent.get(query);
     if (known !== undefined && !known.expiry.aborted) return known.response;
-    const response = await runQuery(query, at, signal);
-    if (response.ok) recent.set(query, { response, expiry: AbortSignal.timeout(DIAGNOSIS_LIFETIME_MS) });
+    // The presets are tried at the same time, so they must share a query that is still running.
+    const response = runQuery(query, at, signal);
+    recent.set(query, { response, expiry: AbortSignal.timeout(DIAGNOSIS_LIFETIME_MS) });
+    if (!(await response).ok) recent.delete(query);
     return response;
   };
 };
