@@ -185,6 +185,12 @@ const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt
   return logOdds >= MIN_EXPECTED_LOG_ODDS;
 };
 
+/** True between a recheck at full load and the return of the weight. The evidence is then still that of full load. */
+const isReturningToFullLoad = (rollout: Rollout): boolean => {
+  const wasAtFullLoad = rollout.phase === 'promoting' || rollout.plan.steps[rollout.step]?.weight === ALL_TRAFFIC;
+  return wasAtFullLoad && getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY;
+};
+
 /**
  * Assesses a finding that only the canary shows. Errors are the new version's fault if the router picks a version for
  * each request, and stable serves at the same time. Every other finding can come from one client, or from an incident.
@@ -199,7 +205,8 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
   }
   if (!isCanaryTested) return { kind: 'certain' };
   const isSticky = hasStickySessions(plan.target);
-  if (symptom.signal === 'errors' && !isSticky && traffic.desired.canary < ALL_TRAFFIC) return { kind: 'certain' };
+  const isTrafficSplit = traffic.desired.canary < ALL_TRAFFIC && !isReturningToFullLoad(rollout);
+  if (symptom.signal === 'errors' && !isSticky && isTrafficSplit) return { kind: 'certain' };
   if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
   const lastRecheck = rollout.analysis.rechecks?.at(-1);
   if (lastRecheck !== undefined && !wasScrapedSinceRecheck(rollout, metric)) {
