@@ -123,6 +123,9 @@ const findErrorLimits = (metrics: readonly PlannedMetric[], target: Target): Err
 const listDisabledChecks = ({ spec, target, listed, unusable }: SourceSearch): readonly Signal[] => {
   const entries = spec.metrics.filter(({ dryRun }) => !dryRun);
   const disabled = new Set(entries.flatMap(({ disabledChecks = [] }) => disabledChecks));
+  // Hangs stay checked while any of the team's metrics checks them.
+  if (listed.some((metric) => canAnswer(findWholeCounter(metric) ?? metric, 'share') && !metric.dryRun))
+    disabled.delete('unanswered');
   if (entries.length === 0 || entries.some(({ kind }) => kind === 'preset')) return [...disabled];
 
   disabled.add('overload');
