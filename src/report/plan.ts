@@ -226,8 +226,7 @@ const summariseCanaryPlan = (details: PlanDetails): readonly InlineText[] => {
     summariseUniformSteps(plan),
     describePlannedTrickle(plan),
     peakResources === null ? null : inlineText`Capacity: up to ${describePeakResources(peakResources)}`,
-    describePlannedSources(plan),
-    summariseMetrics(plan),
+    summariseAnalysis(plan),
     summariseForecast(details),
     ...describeProviderDelayAndCost(plan, minDurationMs),
     ...describeRolloutPolicies(plan),
@@ -263,6 +262,11 @@ const summariseMetrics = (plan: Plan): InlineText | null => {
     .map(({ name, dryRun }) => inlineText`${formatMetricName({ metrics }, name)}${dryRun ? ' (dry run)' : ''}`);
   if (metrics.length > names.length) names.push(inlineText`${metrics.length - names.length} more`);
   return inlineText`Metrics: ${joinInline(names, ' · ')}`;
+};
+
+const summariseAnalysis = (plan: Plan): InlineText | null => {
+  const sentences = [describePlannedSources(plan), summariseMetrics(plan)].filter((text) => text !== null);
+  return sentences.length === 0 ? null : joinInline(sentences, '. ');
 };
 
 const buildCanaryPlanSections = (details: PlanDetails): readonly (ReportSection | null)[] => [
