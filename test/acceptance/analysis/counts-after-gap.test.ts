@@ -143,7 +143,7 @@ test(
   'a release that replaces an orphaned rollout logs the impact of that rollout',
   inBusyShop(async (shop) => {
     await loseRunner(shop, { metrics: ERRORS_METRIC }, 15_000);
-    const { stdout } = await shop.release({ image: NEXT_IMAGE }, LONG_TIMEOUT);
+    const { stdout } = await shop.release({ image: NEXT_IMAGE, prometheus: shop.prometheus.url }, LONG_TIMEOUT);
 
     expect(stdout).toContain(`${countCanaryRequests(shop).failures} user requests failed`);
   }),

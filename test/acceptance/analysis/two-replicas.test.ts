@@ -1,6 +1,7 @@
 // Releases the realistic application while either of two Prometheus replicas may answer each query.
 import { expect, test } from 'vitest';
 import { runAppScenario } from '../../sandbox/app/release.ts';
+import { HOLDING_TRICKLE, HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
 
 const UNAUDITED = { counts: 'two replicas can put the observed share several points off (docs/decisions, metrics)' };
@@ -24,5 +25,6 @@ test('with two Prometheus replicas, a version that fails every request stays in 
   const outcome = await runAppScenario(scenario, 2, UNAUDITED);
 
   expect(parseResultWithLastWeight(outcome).status).toBe('rolled-back');
-  expect(outcome.harmed).toBeLessThanOrEqual(30);
+  expect(outcome.run.stdout).toMatch(HOLDING_TRICKLE);
+  expect(outcome.run.stdout).not.toMatch(HOLDING_WEIGHT);
 });

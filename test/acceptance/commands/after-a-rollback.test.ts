@@ -11,8 +11,8 @@ const ERRORS_BY_WORKLOAD_METRIC = `- name: errors
 
 const relabel = [{ source_labels: ['pod'], regex: '(.+)-[^-]+-[^-]+', target_label: 'workload' }];
 
-/** `max` keeps the value, but the query is no longer recognised. */
-const UNRECOGNISED_METRIC = ERRORS_BY_WORKLOAD_METRIC.replace(/sum.*\)/s, 'max($&)');
+/** `abs` keeps the value, but the query is no longer recognised. */
+const UNRECOGNISED_METRIC = ERRORS_BY_WORKLOAD_METRIC.replace(/sum.*\)/s, 'abs($&)');
 
 test.each([
   ['a recognised query', ERRORS_BY_WORKLOAD_METRIC, false],

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { runWithRealisticApp } from '../../sandbox/app/release.ts';
 import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
+import { virtualAction } from '../../virtual-world.ts';
 import type { ResultOutput } from '../harness/shop.ts';
 
 const PODS = 'pod=~"{{pods}}"';
@@ -111,23 +112,25 @@ describe('a recognised query', () => {
     const { reasonCode, steps, harm } = await release([errorRate()], app);
 
     expect(reasonCode).toBe('metric-failed');
-    expect(steps.at(-1)?.metrics.at(-1)).toMatchObject({ name: 'unanswered requests', verdict: 'failed' });
+    expect(steps.at(-1)?.metrics.at(-1)).toMatchObject({ name: `${routerExporter}: failures`, verdict: 'failed' });
     expect(harm.canaryFailures).toBeGreaterThanOrEqual(3);
     expect(harm).not.toHaveProperty('canaryUnanswered');
   });
 
   test('warns in the headline if tolerated failures add up to more than the threshold', async () => {
+    // How many measurements a spike fails depends on its offset from the scrapes.
+    await virtualAction.restart(1);
     const change: App['change'] = (_, { isNew, seconds }) => (isNew && seconds % 120 < 12 ? { code: 500 } : null);
     const { status, headline } = await release([{ ...errorRate(), name: 'my gate', 'failure-limit': 2 }], { change });
 
-    expect(status).toBe('promoted');
+    expect(status, headline).toBe('promoted');
     expect(headline).toContain('my gate');
   });
 
-  test('gives the impact as a lower bound if it counts one route', async () => {
-    const { harm } = await release([errorRate(`${PODS}, handler="/cart"`)], answering(500, 0.5));
+  test('takes the impact from an added source if it counts one route', async () => {
+    const { harm, harmed } = await release([errorRate(`${PODS}, handler="/cart"`)], answering(500, 0.5));
 
-    expect(harm.isLowerBound).toBe(true);
+    expect(harm.canaryFailures).toBe(harmed);
   });
 
   test("does not count the canary's failures for stable if a pattern matches both names", async () => {
@@ -241,7 +244,7 @@ test('promotes a version that counts most requests of the queried route under an
       isNew && route === '/cart' && random() < 0.7 ? { route: '/products' } : null,
   });
 
-  expect([status, warnings]).toEqual(['promoted', []]);
+  expect([status, warnings]).toEqual(['promoted', [expect.stringContaining('`/cart`')]]);
 });
 
 test('names a query that is not recognised if `failure-limit` has tolerated its breaches', async () => {

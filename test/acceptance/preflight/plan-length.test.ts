@@ -24,7 +24,7 @@ test('a healthy plan for a chart with config, a hook and a worker has at most 15
 const NO_DIRECT_ACCESS = { env: { http_proxy: 'http://127.0.0.1:9' } };
 
 test.each([
-  ['metrics-not-configured', { metrics: '' }],
+  ['metrics-not-configured', { prometheus: '', metrics: '' }],
   ['metrics-no-history', { prometheus: '', scrape: ':9102/metrics', metrics: '- preset: http' }],
 ])('a plan and a run each log `%s` once', (rule, inputs) =>
   inShop({ rps: 50 }, async (shop) => {

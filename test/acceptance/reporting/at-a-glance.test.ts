@@ -38,7 +38,7 @@ describe('a good release', () => {
       .trim()
       .split(/\n\n+/);
 
-    expect(blocks.map(([firstCharacter]) => firstCharacter)).toEqual(['#', '`', '|', '🟧']);
+    expect(blocks.map(([firstCharacter]) => firstCharacter)).toEqual(['#', '`', '|', 'S', '🟧']);
     expect(errors).toEqual([]);
     const ranges = { 'Error rate': [2, 8], 'Latency p99': [250, 500] } as const;
     expect(table.map(({ title }) => title)).toEqual(Object.keys(ranges));

@@ -84,7 +84,7 @@ test.each(['3782051f2', '1.2.0'])(
   (version) =>
     inRestoredSnapshot(version, 'dead-in-trickle', async (shop) => {
       const id = readSavedState(shop)?.plan.target.rolloutId;
-      const next = startShopRelease(shop, { weights: '20, 60' });
+      const next = startShopRelease(shop, { weights: '20, 60', prometheus: shop.prometheus.url });
       await next.waitForLogLine(HOLDING_TRICKLE);
       await next.waitForLogLine(HOLDING_WEIGHT);
       await runCommandJob(shop, 'promote');
@@ -122,7 +122,7 @@ describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646', 'db1b7385', '7fd7f4e
       "the next run continues an older version's rollout whose runner died",
       inSnapshot('dead-at-20', async (shop) => {
         const id = readSavedState(shop)?.plan.target.rolloutId;
-        const next = startShopRelease(shop, { weights: '20, 60' });
+        const next = startShopRelease(shop, { weights: '20, 60', prometheus: shop.prometheus.url });
         await next.waitForLogLine(HOLDING_WEIGHT);
         await runCommandJob(shop, 'promote');
         const ended = await next.ended;

@@ -39,7 +39,8 @@ const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: S
     file: 'src/config/metrics/thresholds.ts',
     find: "readNumber('max')",
     put: "1000 * Number(readNumber('max'))",
-    inputs: { ...BAD_RELEASE, metrics: ERRORS_PER_SECOND_METRIC },
+    // The app's errors would stop the release if they were added as a source.
+    inputs: { ...BAD_RELEASE, metrics: `${ERRORS_PER_SECOND_METRIC.trim()}\n- { preset: http, dry-run: true }` },
   },
   {
     check: 'leftovers',
