@@ -510,8 +510,8 @@ const renderMigrationSummary = (result) => {
 /** Renders the migration report as Markdown without tables, whose rows would be too wide for a console. */
 const renderMigrationLog = (result) => renderMigrationReportBlocks(result, true).slice(1).join('\n\n');
 
-// EXTERNAL MODULE: ./lib/report/comment.js + 13 modules
-var comment = __webpack_require__(87277);
+// EXTERNAL MODULE: ./lib/report/comment.js + 14 modules
+var comment = __webpack_require__(54024);
 // EXTERNAL MODULE: ./lib/report/plain-text.js + 1 modules
 var plain_text = __webpack_require__(49417);
 // EXTERNAL MODULE: ./lib/report/result.js
@@ -718,6 +718,14 @@ const convertSkipTls = (field) => {
     return [Row.manual(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
 };
 
+// EXTERNAL MODULE: ./lib/base/promql/scrape-targets.js
+var scrape_targets = __webpack_require__(90106);
+// EXTERNAL MODULE: ./lib/base/promql/selectors.js
+var selectors = __webpack_require__(94607);
+// EXTERNAL MODULE: ./lib/base/promql/unsummed-ratios.js
+var unsummed_ratios = __webpack_require__(57018);
+// EXTERNAL MODULE: ./lib/base/promql/value-range.js
+var value_range = __webpack_require__(23848);
 // EXTERNAL MODULE: ./lib/base/promql/recognise.js
 var recognise = __webpack_require__(7980);
 // EXTERNAL MODULE: ./lib/base/promql/tree.js + 4 modules
@@ -819,6 +827,9 @@ const rewriteMatcher = (matcher, metric, names) => {
             : null;
     if (hasHash || names.canaryOnlyLabels[label] === value)
         return buildPodLabelMatcher(metric);
+    // An alert about a service has no pod label, so a matcher for the canary's pods would never select it.
+    if (metric.startsWith('ALERTS'))
+        return null;
     const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
     if (podValue !== null)
         return formatSourceLabelMatcher({ ...matcher, value: podValue });
@@ -851,8 +862,10 @@ const compactQueryWhitespace = (query) => query
     return stringLiteral ?? (isAtBracket ? '' : ' ');
 })
     .trim();
-const NO_VERSION_LABEL_REASON = 'its query has no known label that distinguishes canary from stable, so it might measure both together';
-const NO_VERSION_SELECTOR_PROBLEM = `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`;
+const UNKNOWN_CANARY_LABEL_REASON = 'its query selects the canary by a label that cannot be converted';
+/** True if a text has a name or label that only the controller's canary had. The app's own name may contain the word. */
+const mentionsCanary = (text, { deployment, canaryService }) => /(?<![a-z])canary(?![a-z])/i.test(deployment.includes('canary') ? text.replaceAll(deployment, '') : text) ||
+    (!!canaryService && text.includes(canaryService));
 const READS_STABLE_REASON = 'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
 /**
  * Detects a query that compares the canary with stable. Such a query cannot be rewritten with placeholders: both sides
@@ -890,11 +903,13 @@ const rewriteQueryWithVersionPlaceholders = (sourceQuery, names) => {
         .filter(({ label, replacement }) => replacement?.startsWith(`${label}=`) === false)
         .map(({ label }) => label));
     const includedStable = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
-    if ((0,syntax/* hasPerVersionPlaceholder */.Vl)(query) && !query.includes(CANARY_HASH_PLACEHOLDER))
-        return (0,units.ok)({ query, replacedLabels: [...replacedLabels], includedStable });
+    const isShared = !(0,syntax/* hasPerVersionPlaceholder */.Vl)(query);
+    const namesCanary = matchers.some((matcher) => !/namespace|alertname/.test(matcher.label) && mentionsCanary(formatSourceLabelMatcher(matcher), names));
+    if (isShared ? includedStable && !namesCanary : !query.includes(CANARY_HASH_PLACEHOLDER))
+        return (0,units.ok)({ query, replacedLabels: [...replacedLabels], includedStable, isShared });
     if (query.includes('nginx_ingress'))
-        return (0,units/* problem */.CC)('ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`');
-    return (0,units/* problem */.CC)(NO_VERSION_SELECTOR_PROBLEM);
+        return (0,units/* problem */.CC)('ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`, with `ceiling` for an error rate, or `bound` for latency');
+    return (0,units/* problem */.CC)(`${UNKNOWN_CANARY_LABEL_REASON}. If the app exports these series, select by \`pod=~"{{pods}}"\` instead`);
 };
 /**
  * If two queries measure the same value for the canary and for stable, returns one query for either version. Otherwise
@@ -1167,6 +1182,7 @@ const validateConvertedMetric = (rows, { migrationContext, names }) => {
     return issue === undefined ? (0,units.ok)(rows) : (0,units/* problem */.CC)(issue.message);
 };
 const NARROWED_TO_CANARY_NOTE = "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
+const SHARED_VALUE_NOTE = 'The query selects no version, so its threshold applies to one value for the whole service. A problem that the canary did not cause also rolls the release back. If the app exports these series, select by `{{pods}}` to measure the canary alone.';
 const buildSkippedMetricRow = (field, name, why) => Row.manual(field, `The metric \`${name}\` is not converted, because ${why}.`);
 /**
  * Adds `preset: auto` if no metric or check could be converted, so that a release does not lose its analysis. `address`
@@ -1215,6 +1231,10 @@ const convertRatioToErrorCounters = (query, { min, max }) => {
 
 
 
+
+
+
+
 /**
  * The condition `> 0` is converted to a minimum this small. Such a minimum only requires some traffic, so the canary
  * can meet it at any weight.
@@ -1236,6 +1256,11 @@ const aggregateToSingleSeries = (query, { limits, series }) => {
     return metrics;
 };
 const restoreOriginalQueryRange = (query, range) => range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
+/** `ALERTS` has no series while no alert is active, which would count as missing data. */
+const withZeroForNoAlerts = (query) => {
+    const [first, ...others] = new Set((0,selectors/* listQuerySelectors */.J7)(query).map(({ metric }) => metric));
+    return first === 'ALERTS' && others.length === 0 && !(0,scrape_targets/* hasVectorFallback */.S)(query) ? `${query} or vector(0)` : query;
+};
 const convertToQueryMetric = (sourceQuery, metric) => {
     const { name, queryField, limits, timingConfig, queryWindow, series } = metric;
     const query = restoreOriginalQueryRange(sourceQuery, queryWindow);
@@ -1244,6 +1269,7 @@ const convertToQueryMetric = (sourceQuery, metric) => {
         name,
         language: 'promql',
         ...keys,
+        query: withZeroForNoAlerts(keys.query),
         ...timingConfig,
         ...buildDryRunConfig(metric),
     }));
@@ -1297,15 +1323,17 @@ const convertPrometheusMetric = (metric, conversionContext) => {
     const rewrittenQuery = rewriteQueryWithVersionPlaceholders(metric.query, conversionContext.names);
     if (!rewrittenQuery.ok)
         return rewrittenQuery;
-    const { query, replacedLabels, includedStable } = rewrittenQuery.value;
-    if ((includedStable || appliesAfterFirstWeight === true) &&
+    const { replacedLabels, includedStable, isShared } = rewrittenQuery.value;
+    const query = (0,unsummed_ratios/* sumUnsummedRatios */.w)(rewrittenQuery.value.query);
+    if (!isShared &&
+        (includedStable || appliesAfterFirstWeight === true) &&
         (limits.min ?? 0) > NEAR_ZERO_THRESHOLD &&
         isTrafficDependentTotal(query))
         return (0,units/* problem */.CC)(MINIMUM_ON_TOTAL_REASON);
     if (series === 'any' && Object.keys(limits).length > 1 && !isSingleSeriesQuery(query))
         return (0,units/* problem */.CC)('it passes if any series is within a range. Rewrite the query to return one value');
     const rows = [];
-    const counterConfig = convertRatioToErrorCounters(query, limits);
+    const counterConfig = isShared ? null : convertRatioToErrorCounters(query, limits);
     if (counterConfig === null) {
         rows.push(convertToQueryMetric(query, metric));
     }
@@ -1318,9 +1346,14 @@ const convertPrometheusMetric = (metric, conversionContext) => {
         const text = `The query now selects each version by pod or workload instead of ${(0,words/* formatBacktickList */.GG)(replacedLabels)}. The plan checks that your series have that label.`;
         rows.push(Row.changed(queryField, text));
     }
+    if (query !== rewrittenQuery.value.query)
+        rows.push(Row.changed(queryField, 'The ratio divided series by series. Both sides are now summed.'));
     if (includedStable)
-        rows.push(Row.changed(queryField, NARROWED_TO_CANARY_NOTE));
-    return validateConvertedMetric(rows, conversionContext);
+        rows.push(Row.changed(queryField, isShared ? SHARED_VALUE_NOTE : NARROWED_TO_CANARY_NOTE));
+    const conversion = validateConvertedMetric(rows, conversionContext);
+    if (conversion.ok && !metric.isDryRun && (0,value_range/* isAlwaysWithin */.Z)(query, limits.min ?? null, limits.max ?? null))
+        return (0,units/* problem */.CC)('no value of its query can cross its threshold. Add it with a threshold that a bad canary would break');
+    return conversion;
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/metrics/variables.js
@@ -1440,8 +1473,9 @@ const convertVendorMetric = (metric, provider, conversionContext) => {
         ?.filter((name) => conversionContext.names.services.includes(name)));
     if (query.includes(STABLE_HASH_PLACEHOLDER) || query.includes('-primary') || services.size > 1)
         return (0,units/* problem */.CC)(READS_STABLE_REASON);
-    if (!(0,syntax/* hasPerVersionPlaceholder */.Vl)(query) || query.includes(CANARY_HASH_PLACEHOLDER))
-        return (0,units/* problem */.CC)(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
+    const isShared = !(0,syntax/* hasPerVersionPlaceholder */.Vl)(query);
+    if (isShared ? mentionsCanary(query, conversionContext.names) : query.includes(CANARY_HASH_PLACEHOLDER))
+        return (0,units/* problem */.CC)(`${UNKNOWN_CANARY_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
     const { every: _, ...timingConfig } = metric.timingConfig;
     const metrics = [{ name: metric.name, query, ...metric.limits, ...timingConfig, ...buildDryRunConfig(metric) }];
     const addedInputs = { store, ...vendor.convertInputs(provider) };
@@ -1453,8 +1487,8 @@ const convertVendorMetric = (metric, provider, conversionContext) => {
     const selectsCanary = [CANARY_HASH_PLACEHOLDER, canaryService || CANARY_HASH_PLACEHOLDER].some((name) => metric.query.includes(name));
     const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
     const rows = [{ ...Row.changed(metric.queryField, text, { metrics }), addedInputs }];
-    if (includedStable)
-        rows.push(Row.changed(metric.queryField, NARROWED_TO_CANARY_NOTE));
+    if (isShared || includedStable)
+        rows.push(Row.changed(metric.queryField, isShared ? SHARED_VALUE_NOTE : NARROWED_TO_CANARY_NOTE));
     if (secrets.length > 0) {
         const secretsNote = `Create the secrets ${(0,words/* formatBacktickList */.GG)(secrets)}.${vendor.note ?? ''}`;
         rows.push(Row.remark(Row.manual(provider.field, secretsNote)));
@@ -1978,7 +2012,7 @@ const convertRequestDurationMetric = (metric, preset, context) => {
     const histogram = getOwnProperty(HISTOGRAMS_BY_PRESET, preset);
     const limits = readMetricThresholds(metric);
     if (histogram === undefined || Object.keys(limits).length === 0)
-        return convertCommonMetricFields(metric, (field) => Row.unsupported(field, 'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.'));
+        return convertCommonMetricFields(metric, (field) => Row.unsupported(field, `The preset compares latency with stable instead of a fixed threshold. To count slower requests as failures in that comparison, set \`bound\` on the preset to a bucket boundary, such as \`500ms\`.${preset === 'nginx' ? '' : ' To keep the threshold, add a `query` with `max`.'}`));
     const query = `histogram_quantile(0.99, sum by (le) (rate(${histogram}[{{window}}])))${histogram.includes('_seconds') ? ' * 1000' : ''}`;
     const metrics = [
         { name: DURATION_METRIC, language: 'promql', query, ...limits, unit: 'ms', ...buildMetricTimingConfig(context) },
@@ -2190,7 +2224,11 @@ const targetsServiceDirectly = ({ url }, spec) => [getApexServiceName(spec), `${
  * never quotes URL parameters, bodies or headers, which can hold secrets.
  */
 const readConvertibleHeyCommand = (hook) => {
-    const hey = parseHeyCommand(getWebhookCommand(hook));
+    // `load` runs until the last step, so the duration and the number of requests may be anything.
+    const command = getWebhookCommand(hook).replace(/(\s--?[zn][\s=]+["']?)\{\{[^{}]*\}\}/g, '$1X');
+    if (command.includes('{{'))
+        return (0,units/* problem */.CC)('It has a template variable. Render it first, or list its requests in `load`');
+    const hey = parseHeyCommand(command);
     const spec = getSpecField(hook.source);
     if (hey === null)
         return (0,units/* problem */.CC)('Only a single `hey` command over HTTP converts. List its requests in `load`, or run it as a Job in `checks`');
@@ -3143,6 +3181,8 @@ const parseSeriesQuantifier = (condition, isFailureCondition) => {
         return {};
     return { series: (quantifier === 'all') === isFailureCondition ? 'any' : 'all' };
 };
+/** True for a condition that succeeds only if the query returns no series, as for `ALERTS`. */
+const requiresEmptyResult = (condition, isFailureCondition) => (isFailureCondition ? /^len\(result\)(?:>0|!=0|>=1)$/ : /^len\(result\)(?:==0|<1|<=0)$/).test(normalizeArgoMetricCondition(condition));
 /** Parses a success or failure condition into the range in which a measurement succeeds. */
 const parseArgoCondition = (condition, isFailureCondition) => {
     const text = normalizeArgoMetricCondition(condition);
@@ -3390,7 +3430,9 @@ const resolveProviderQuery = (provider) => {
 const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext) => {
     const { metric, substituteArguments, isDryRun } = argoMetric;
     const type = provider.key;
-    const condition = mergeMetricConditions(argoMetric);
+    const conditionField = getSuccessOrFailureConditionField(metric);
+    const countsSeries = type === 'prometheus' && requiresEmptyResult(conditionField.text(), conditionField.key === 'failureCondition');
+    const condition = countsSeries ? parseArgoCondition('result <= 0', false) : mergeMetricConditions(argoMetric);
     if (type === 'web')
         return convertArgoWebMetric(argoMetric, condition, conversionContext);
     const unsupportedReason = type === 'prometheus' ? null : explainUnsupportedProvider(type);
@@ -3406,7 +3448,7 @@ const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext
         ...condition.value,
         name: metric.text('name'),
         queryField,
-        query: query.value,
+        query: countsSeries ? `count(${query.value}\n) or vector(0)` : query.value,
         timingConfig: analysis_timing_buildMetricTimingConfig(argoMetric),
         isDryRun,
         appliesAfterFirstWeight: doesAnalysisStartAfterFirstWeight(argoMetric.analysis),
@@ -4230,10 +4272,11 @@ const readMultilineStepInput = (deployStep, name) => readDeployStepInput(deployS
     .map((line) => line.trim())
     .filter(Boolean);
 const getDeployStepAction = (deployStep) => /^(?:promote|reject)$/.exec(readDeployStepInput(deployStep, 'action').toLowerCase())?.[0] ?? 'deploy';
+const listManifestPaths = (deployStep) => readMultilineStepInput(deployStep, 'manifests')
+    .flatMap((line) => line.split(/[,;]/))
+    .map((path) => path.trim().replace(/^(?:\.|\$\{\{\s*github\.workspace\s*\}\})\/|\/$/g, ''));
 const findDeploymentsInManifests = (deployStep, { sources }) => {
-    const paths = readMultilineStepInput(deployStep, 'manifests')
-        .flatMap((line) => line.split(/[,;]/))
-        .map((path) => path.trim().replace(/^(?:\.|\$\{\{\s*github\.workspace\s*\}\})\/|\/$/g, ''));
+    const paths = listManifestPaths(deployStep);
     return sources.filter((source) => isSourceOfKind(source, objects/* DEPLOYMENT */.uH) &&
         !source.file?.includes('{') &&
         paths.some((path) => path === '.' || `${source.file}/`.startsWith(`${path}/`)));
@@ -4366,7 +4409,14 @@ const convertTimeoutInput = (timeout) => {
         return mapDurationToConfig(timeout, 'ready-timeout');
     return [Row.config(timeout, { 'ready-timeout': `${text}m` })];
 };
-const convertDeployStep = (deployStep, deployment) => {
+/** A `promote` step deploys its own manifests, which need not be the canary's. */
+const promotesOtherFiles = (deployStep, first) => getDeployStepAction(deployStep) === 'promote' &&
+    listManifestPaths(deployStep).some((path) => !listManifestPaths(first).includes(path));
+const convertDeployStep = (deployStep, first, deployment) => {
+    if (promotesOtherFiles(deployStep, first))
+        return [
+            Row.manual(deployStep.step, "This step deploys other files than the canary step. The new step releases this step's Deployment if it is in the sources, and makes the canary from it. Check `deployment`, `manifest` and `image`, and then remove this step."),
+        ];
     if (getDeployStepAction(deployStep) !== 'deploy')
         return [
             Row.changed(deployStep.step, 'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.'),
@@ -4386,7 +4436,7 @@ const convertDeployStep = (deployStep, deployment) => {
 const convertDeployStepsOfRelease = (first, deploySteps, deployment) => {
     const workflowNote = "This workflow's triggers, environment, build and login steps are not copied. Consider replacing this step in place with the new one. After a login step, it does not need `kubeconfig`.";
     const rows = [
-        ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, deployment)),
+        ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, first, deployment)),
         ...convertStrategyToSteps(first, deploySteps),
         Row.remark(Row.manual(first.step, workflowNote)),
     ];
@@ -4420,7 +4470,9 @@ const convertK8sDeployWorkflow = (source, context) => {
     }
     return groups.flatMap((group) => {
         const [first] = group;
-        const deployments = findDeploymentsInManifests(first, context);
+        const promotion = group.findLast((deployStep) => promotesOtherFiles(deployStep, first)) ?? first;
+        const promoted = findDeploymentsInManifests(promotion, context);
+        const deployments = promoted.length > 0 ? promoted : findDeploymentsInManifests(first, context);
         return (deployments.length === 0 ? [null] : deployments).map((deployment) => ({
             tool: 'k8s-deploy',
             field: first.step,
@@ -4735,8 +4787,8 @@ const convertAllReleases = (migrationSources, request) => {
     return { migrations, skipped };
 };
 
-// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 166 modules
-var compose = __webpack_require__(35881);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 179 modules
+var compose = __webpack_require__(13651);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/configure.js
 var configure = __webpack_require__(4645);
 // EXTERNAL MODULE: ./lib/front-ends/bootstrap/early-warnings.js
