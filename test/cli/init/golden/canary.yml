@@ -4,5 +4,5 @@ weights: 50
 interval: 1s
 prometheus: service://monitoring/prometheus:9090
 metrics:
-  - preset: http
+  - preset: auto
 drain: 1s
