@@ -1,7 +1,9 @@
 // Releases an app whose worker processes share a metrics port, so that each scrape shows only one of them.
+
 import { describe, expect, test } from 'vitest';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
+import { virtualAction } from '../../virtual-world.ts';
 import { getScenario } from '../harness/realistic-scenarios.ts';
 
 const APP = {
@@ -63,6 +65,14 @@ describe("with shared counters in stable's history", () => {
 describe('with a release that adds workers', () => {
   test.each([1, 2, 3, 4])('a good version is promoted (seed %i)', async (seed) => {
     const run = await release('equal', { newWorkers: 4, rps: 60 }, seed);
+
+    expect(run.outputs['status'], run.summary).toBe('promoted');
+  });
+
+  test('a good version is promoted if its first two scrapes reach different workers', async () => {
+    await virtualAction.restart(1);
+    const routes = [{ name: '/api', share: 1, ms: 40 }];
+    const run = await release('equal', { newWorkers: 4, rps: 60, replicas: 2, errorRate: 0.002, routes }, 1);
 
     expect(run.outputs['status'], run.summary).toBe('promoted');
   });

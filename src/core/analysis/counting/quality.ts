@@ -108,5 +108,8 @@ const measureProbesPerMs = (scrapes: readonly ScrapeReading[]): number =>
  */
 export const mayCanaryHaveWorkers = ({ quality, recentScrapes }: MetricState): boolean => {
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
-  return quality.canary !== 'complete' || measureProbesPerMs(canary) < MIN_SHARE_OF_PROBES * measureProbesPerMs(stable);
+  // A step from one worker's counters to another's can look like all probes and a stray user.
+  const mayBeStepBetweenWorkers = canary.length === 1 && sumBy(canary, ({ requests }) => requests) > 0;
+  if (quality.canary !== 'complete' || mayBeStepBetweenWorkers) return true;
+  return measureProbesPerMs(canary) < MIN_SHARE_OF_PROBES * measureProbesPerMs(stable);
 };
