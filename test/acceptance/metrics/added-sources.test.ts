@@ -85,6 +85,16 @@ describe('without `metrics`', () => {
     expect(run.summary).toContain('503');
   });
 
+  test('warns, and does not reject the plan, if Prometheus fails from the start', () =>
+    runWithRealisticApp(APP, 1, async (shop) => {
+      shop.sandbox.prometheus.faults.push({ matches: () => true, answer: { kind: 'status', code: 503 } });
+      const { run } = await shop.release({ command: 'plan', metrics: '' });
+      const { status, findings } = JSON.parse(run.outputs['result'] ?? 'null');
+
+      expect(status).toBe('planned');
+      expect(findings).toContainEqual(expect.objectContaining({ rule: 'prometheus-not-read', severity: 'warning' }));
+    }));
+
   test('waits for the first scrape of the pods that a hotfix has just started', async () => {
     const app = { ...APP, scrapeSeconds: 60, startSeconds: 1, change: injectFault(matchEveryRequest, failWith500) };
     const run = await runWithRealisticApp(app, 1, async (shop) => {
