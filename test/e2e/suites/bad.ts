@@ -57,8 +57,9 @@ const runBadRelease = async (context: SuiteContext, namespace: string): Promise<
 
   expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
   claims.claim(
-    'the failed-metric output names the metric',
-    run.outputs['failed-metric'] === 'errors',
+    // Both count the failures, and the first scrape that shows enough of them decides.
+    "the failed-metric output names the listed metric or the router's",
+    ['errors', 'traefik: failures'].includes(run.outputs['failed-metric'] ?? ''),
     run.outputs['failed-metric'],
   );
   claims.claim('the final-weight output is 0', run.outputs['final-weight'] === '0', run.outputs['final-weight']);
