@@ -69,14 +69,6 @@ describe('with a release that adds workers', () => {
     expect(run.outputs['status'], run.summary).toBe('promoted');
   });
 
-  test('a good version is promoted if its first two scrapes reach different workers', async () => {
-    await virtualAction.restart(1);
-    const routes = [{ name: '/api', share: 1, ms: 40 }];
-    const run = await release('equal', { newWorkers: 4, rps: 60, replicas: 2, errorRate: 0.002, routes }, 1);
-
-    expect(run.outputs['status'], run.summary).toBe('promoted');
-  });
-
   test.each([1, 2])('a good version is promoted on the counts of its router (seed %i)', async (seed) => {
     const run = await release(
       'equal',
@@ -106,4 +98,12 @@ test('shared counters that a young stable hides from pre-flight do not promote a
   const run = await release('hangs-all', { workers: 3, exporter: 'express', historyMs: 20_000 });
 
   expect(run.outputs['status'], run.summary).toMatch(/^(rolled-back|rejected)$/);
+});
+
+test('a good version that adds workers is promoted if its first two scrapes reach different workers', async () => {
+  await virtualAction.restart(1);
+  const routes = [{ name: '/api', share: 1, ms: 40 }];
+  const run = await release('equal', { newWorkers: 4, rps: 60, replicas: 2, errorRate: 0.002, routes }, 1);
+
+  expect(run.outputs['status'], run.summary).toBe('promoted');
 });
