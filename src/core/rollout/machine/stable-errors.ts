@@ -4,6 +4,7 @@ import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getRecurringIncidentMs } from '../../analysis/recheck.ts';
+import { describeLateErrors } from './late-errors.ts';
 import { isCanaryDownAndStableUp } from './phases/in-place.ts';
 import { listMetricsThatCanFailRollout } from './step-gate.ts';
 
@@ -42,7 +43,8 @@ export const getMaxIncidentWaitMs = (plan: Plan): Ms => {
 export const describeIncidentWait = (rollout: Rollout, now: Ms): string | null => {
   const { plan, stage } = rollout;
   if (isCanaryDownAndStableUp(rollout)) return null;
-  const hasErrors = hasEvidenceOfErrors(rollout, plan.analysis.rollbackOdds);
+  // Mild incidents count as bursts, which weaken the evidence score. A steep rise is then the earlier sign.
+  const hasErrors = hasEvidenceOfErrors(rollout, plan.analysis.rollbackOdds) || describeLateErrors(rollout) !== null;
   const isTimeUp = now - (stage.verifiedAt ?? now) >= getMaxIncidentWaitMs(plan);
   return hasErrors && !isTimeUp ? "stable's errors to end, as the service's earlier incidents did" : null;
 };
