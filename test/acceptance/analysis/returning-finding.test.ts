@@ -47,9 +47,11 @@ test('a slow incident at full load must also return after a control', async () =
     change: chainChanges(fillLocalCache, slowDownFor15s),
     earlierRelease: { change: fillLocalCache },
   });
-  const { run } = await runAppScenario(scenario, 1);
+  // The first scrape at full load must hold most of the incident, or the control ends without a recheck.
+  const { run } = await runAppScenario(scenario, 2);
 
   expect(run.stdout).toMatch(CONTROL_START_LINE);
+  expect(run.stdout.split('\n').filter((line) => FULL_LOAD_LINE.test(line))).toHaveLength(2);
   expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['promoted', 1]);
 });
 
