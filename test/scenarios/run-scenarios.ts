@@ -1,5 +1,6 @@
 // Runs scenarios in the sandbox, each with a cluster, user traffic, Prometheus and one run of the action.
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { crc32 } from 'node:zlib';
 import { beforeEach, expect, test } from 'vitest';
 import { waitMs } from '../acceptance/harness/lifecycle.ts';
 import { inShop, type ReleaseRun, type Shop, type StepInputs } from '../acceptance/harness/shop.ts';
@@ -71,8 +72,13 @@ const getsPrometheus = (scenario: ClusterScenario, index: number): boolean => {
   return scenario.users !== undefined && (isAboutMetrics || index % chooseCaseCount(10, 1) === 0);
 };
 
+/** Whole releases take most of the suite's time, so only a sample of them is played. A file's name decides. */
+const isPlayed = ({ name, ends }: ClusterScenario): boolean =>
+  !/^(promoted|rolled-back)/.test(ends) || crc32(name) % chooseCaseCount(4, 1) === 0;
+
 const registerScenarioTest = (file: string, index: number): void => {
   const scenario = loadScenario(file);
+  if (!isPlayed(scenario)) return;
   test(
     `${scenario.name}: ${scenario.scenario}`,
     inShop({ objects: [], prometheus: buildPrometheusOptions(scenario) }, async (shop) => {
