@@ -96,7 +96,11 @@ export const createCounterPoller = ({
     const ended = splitsScrapes
       ? []
       : await Promise.all(polls.map((poll) => listEndedKeys(runQuery, poll, to, signal)));
-    const facts = { endedKeys: new Set(ended.flat()), splitsScrapes, now: to };
+    const endedKeys = new Set(ended.flat());
+    const isScrapeArriving = polls.some(({ responses }) =>
+      responses.flatMap(listLaggingSeries).some(({ key }) => !endedKeys.has(key)),
+    );
+    const facts = { endedKeys, splitsScrapes, isScrapeArriving, now: to };
     for (const versionPolls of Map.groupBy(polls, ({ query }) => query.version).values())
       addWholeScrapes(
         versionPolls.flatMap(({ responses }) => responses),
@@ -217,7 +221,7 @@ export const keepWholeScrapes = (
 ): readonly CounterSeries[] => {
   const log: ScrapeLog = new Map();
   const targetLabels = listScrapeTargetLabels(replicaLabels);
-  const facts = { endedKeys: new Set<string>(), splitsScrapes: false, now: 0 };
+  const facts = { endedKeys: new Set<string>(), splitsScrapes: false, isScrapeArriving: false, now: 0 };
   addWholeScrapes(splitResponseByTarget(log, series, targetLabels, null), facts);
   return createLabelRestorer(targetLabels)(listLoggedSeries(log, -Infinity));
 };

@@ -48,11 +48,14 @@ interface StoreFacts {
   readonly endedKeys: ReadonlySet<string>;
   /** True once any scrape has arrived in parts. */
   readonly splitsScrapes: boolean;
+  /** True if a live series of any target lags in this poll. */
+  readonly isScrapeArriving: boolean;
   readonly now: Ms;
 }
 
 /** Returns the time of the last whole scrape of one metric's series. */
-export const findLastWholeScrape = (response: TargetResponse, { endedKeys, splitsScrapes, now }: StoreFacts): Ms => {
+export const findLastWholeScrape = (response: TargetResponse, facts: StoreFacts): Ms => {
+  const { endedKeys, splitsScrapes, isScrapeArriving, now } = facts;
   const { target, series, times, toScrapeTime } = response;
   const newestAt = getNewestScrapeTime(response);
   let until = newestAt;
@@ -61,7 +64,9 @@ export const findLastWholeScrape = (response: TargetResponse, { endedKeys, split
   // A sum does not show which series it lacks, so a smaller scrape waits for the next one.
   for (const size of series.filter(isLastScrapeSmaller))
     if (toScrapeTime(getLastPointTime(size)) === newestAt) until = Math.min(until, times.at(-2) ?? -Infinity);
-  if (!splitsScrapes) return until;
+  // The first split scrape may be a new canary's first, which has no earlier series to lag. Only stable's show it.
+  const mayBeSplit = splitsScrapes || (isScrapeArriving && target.wholeUntil === -Infinity);
+  if (!mayBeSplit) return until;
 
   // Nothing shows that a new series, such as the first 500, is missing. Only waiting for the other batches helps.
   for (const at of times) if (at > target.wholeUntil && !target.firstSeenAt.has(at)) target.firstSeenAt.set(at, now);
