@@ -4,14 +4,14 @@
 
 import type { VersionLogCounts } from '../../src/base/model/logs.ts';
 import type { VersionRole } from '../../src/base/util/units.ts';
-import { ODDS_THRESHOLDS } from '../../src/core/analysis/comparison/verdict.ts';
+import { ODDS_THRESHOLDS } from '../../src/core/analysis/questions/compare-rates.ts';
 import {
   addLogsReading,
   computeLogsVerdict,
   INITIAL_LOGS_STATE,
   LOG_READ_INTERVAL_MS,
   MAX_PODS_PER_READ,
-} from '../../src/core/analysis/logs/compare-logs.ts';
+} from '../../src/core/analysis/questions/success/logged-errors.ts';
 import { createRandomStream } from '../sandbox/random.ts';
 
 const RUNS = 1_000;

@@ -58,6 +58,12 @@ const FORBIDDEN_IMPORTS: Readonly<Record<string, RegExp>> = {
   'src/core/workloads/deployment/read': /^src\/core\/workloads(?!\/deployment\/read$)/,
 };
 
+// The folders of core/analysis/, along the flow of docs/decisions/analysis-flow.md. Each imports only from earlier ones.
+const ANALYSIS_FLOW = [
+  ...['statistics', 'logs', 'counting', 'service', 'windows'],
+  ...['questions', 'pods', 'thresholds', 'experiments', 'verdict', 'poll', 'forecast'],
+];
+
 // The folders that may import each library. A library that is not listed here may not be imported in src/ at all.
 const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@actions/core': ['front-ends/action', 'adapters/github'],
@@ -314,6 +320,23 @@ describe('imports', () => {
     expect(
       listImportsWhere((file, target) => FORBIDDEN_IMPORTS[dirname(file)]?.test(dirname(target)) === true),
     ).toEqual([]);
+  });
+
+  test('the folders of the analysis import one way, along its flow', () => {
+    const getFolder = (file: string): string | undefined => /^src\/core\/analysis\/([^/]+)\//.exec(file)?.[1];
+    const getPosition = (file: string): number => ANALYSIS_FLOW.indexOf(getFolder(file) ?? '');
+
+    expect([...new Set(sources.flatMap((file) => getFolder(file) ?? []))].sort()).toEqual(ANALYSIS_FLOW.toSorted());
+    expect(
+      listImportsWhere((file, target) => getPosition(file) >= 0 && getPosition(target) > getPosition(file)),
+    ).toEqual([]);
+  });
+
+  test('a question sees windows of counts, and never the rollout', () => {
+    const questions = listRepositoryFiles('src/core/analysis/questions/**/*.ts');
+
+    expect(questions.length).toBeGreaterThan(10);
+    expect(questions.filter((file) => /\bRollout\b/.test(readRepositoryFile(file)))).toEqual([]);
   });
 
   test('the rollout and the reports read planned metrics, and never the entries of the input', () => {

@@ -59,7 +59,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'the analysis always passes',
-    file: 'src/core/analysis/comparison/metric-verdict.ts',
+    file: 'src/core/analysis/verdict/metric-verdict.ts',
     find: 'verdict: computeVerdict(rollout, spec, metric, comparison) }',
     put: "verdict: { kind: 'pass', evidenceScore: 1, explanation: '' } }",
   },

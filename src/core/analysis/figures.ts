@@ -1,16 +1,13 @@
 // The figures that the log and the reports show about an analysis. No verdict depends on this file.
 
-export { computeMeanLatency, formatLatencyQuantile, formatMeanLatency } from './comparison/latency-figures.ts';
-export { computeAddedLatency, listRouteLatencies } from './comparison/mean-latency-text.ts';
-export {
-  compareMeanLatency,
-  getMsPerHistogramUnit,
-  hasOnlyMeanLatency,
-  RELEVANT_SLOWDOWN,
-} from './comparison/slowdown.ts';
-export { countExpectedRequests } from './comparison/unanswered.ts';
-export { formatFailureRates, OTHER_BUCKETS_NOTE, POD_NAME_PATTERN } from './comparison/verdict-text.ts';
 export { wereProbesDisproved } from './counting/assumed-probes.ts';
+export { countExpectedRequests } from './counting/expected-requests.ts';
 export { hasUncountedCanaryGap } from './counting/gap.ts';
+export { getMsPerHistogramUnit, hasOnlyMeanLatency } from './counting/histograms.ts';
+export { countAllRequests } from './counting/service-counts.ts';
 export { hasTooManyFalsePositives } from './forecast/backtest.ts';
-export { countAllRequests } from './recheck/symptom.ts';
+export { compareMeanLatency } from './questions/speed/slowdown.ts';
+export { formatFailureRates, OTHER_BUCKETS_NOTE, POD_NAME_PATTERN } from './questions/verdict-text.ts';
+export { RELEVANT_SLOWDOWN } from './statistics/tolerances.ts';
+export { computeMeanLatency, formatLatencyQuantile, formatMeanLatency } from './windows/latency-figures.ts';
+export { computeAddedLatency, listRouteLatencies } from './windows/route-latencies.ts';

@@ -1,5 +1,6 @@
 // Learns from stable's history before a rollout: calibration, probes, traffic and the forecast for `plan`.
-export { sumRequestCounts } from './comparison/evidence.ts';
+
+export { listPodIntervals } from './counting/intervals.ts';
 export { listRequestSeries } from './counting/new-series.ts';
 export { findNonCounterSelectorKey } from './counting/no-counter.ts';
 export { filterSeriesByPod } from './counting/pod-filter.ts';
@@ -7,7 +8,6 @@ export { areCountersShared } from './counting/quality.ts';
 export { buildPlanForecast } from './forecast/forecast.ts';
 export { calibrateMetric, computeMetricWeights } from './service/calibration.ts';
 export { inferHiddenProbes } from './service/hidden-probes.ts';
-export { listPodIntervals } from './service/history.ts';
 export { checkStableFailures } from './service/stable-failures.ts';
 export { checkTrafficIsSufficient, computeRequestRate } from './service/traffic-estimate.ts';
 export {
@@ -16,3 +16,4 @@ export {
   selectProbesCountedByApp,
   withoutProbesInHistory,
 } from './service/user-history.ts';
+export { sumRequestCounts } from './statistics/evidence.ts';

@@ -4,4 +4,4 @@ export {
   describeLoadError,
   INITIAL_LOAD_STATE,
   sumLoadCounts,
-} from './comparison/load.ts';
+} from './questions/load.ts';

@@ -3,20 +3,11 @@ import type { MetricVerdict } from '../../../src/base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/base/model/plan.ts';
 import type { PlannedCounter } from '../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
-import { findObviousFailure } from '../../../src/core/analysis/comparison/backstop.ts';
-import {
-  addRequestCounts,
-  computeEvidenceScore,
-  type EvidenceSettings,
-  NO_EVIDENCE,
-  updateEvidence,
-} from '../../../src/core/analysis/comparison/evidence.ts';
 import {
   analyseMetrics,
-  buildEvidenceSettings,
   MIN_FAILURES_FOR_ROLLBACK,
   ODDS_THRESHOLDS,
-} from '../../../src/core/analysis/comparison/verdict.ts';
+} from '../../../src/core/analysis/questions/compare-rates.ts';
 import {
   applyLatestDispersionEstimate,
   withLearnedDispersion,
@@ -26,6 +17,15 @@ import {
   createDispersionState,
   recordFailureBurstsOfTestedVersion,
 } from '../../../src/core/analysis/service/overdispersion.ts';
+import { findObviousFailure } from '../../../src/core/analysis/statistics/backstop.ts';
+import {
+  addRequestCounts,
+  computeEvidenceScore,
+  type EvidenceSettings,
+  NO_EVIDENCE,
+  updateEvidence,
+} from '../../../src/core/analysis/statistics/evidence.ts';
+import { buildEvidenceSettings } from '../../../src/core/analysis/windows/evidence-settings.ts';
 import { isStepClockStopped } from '../../../src/core/rollout/machine/step-gate.ts';
 import { OWN_COUNTER_ROLE } from '../../fakes/metric-roles.ts';
 import {

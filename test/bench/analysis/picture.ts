@@ -1,6 +1,7 @@
 import type { Calibration } from '../../../src/base/model/plan.ts';
-import { computeEvidenceScore } from '../../../src/core/analysis/comparison/evidence.ts';
-import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../../../src/core/analysis/comparison/verdict.ts';
+import { ODDS_THRESHOLDS } from '../../../src/core/analysis/questions/compare-rates.ts';
+import { computeEvidenceScore } from '../../../src/core/analysis/statistics/evidence.ts';
+import { buildEvidenceSettings } from '../../../src/core/analysis/windows/evidence-settings.ts';
 import { SIMULATED_ERROR_METRIC, simulateActionRelease } from './action-decider.ts';
 import { SIMULATED_STEP_SECONDS, SIMULATED_WEIGHTS, type SimulatedReleaseResult } from './ramp.ts';
 import { createSeededRandom } from './random.ts';

@@ -1,4 +1,4 @@
-import { computeKlDivergence } from '../../../src/core/analysis/comparison/evidence.ts';
+import { computeKlDivergence } from '../../../src/core/analysis/statistics/evidence.ts';
 
 /** The false positive rate and the false negative rate for which Wald's bound is computed. */
 const ERROR_PROBABILITY = 0.01;

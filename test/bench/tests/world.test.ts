@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { addRequestCounts } from '../../../src/core/analysis/comparison/evidence.ts';
+import { addRequestCounts } from '../../../src/core/analysis/statistics/evidence.ts';
 import { createSeededRandom } from '../analysis/random.ts';
 import {
   createTrafficSimulator,

@@ -8,7 +8,7 @@ import type { OpenReading } from '../../../base/model/metric.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { computeOverlapMs, groupByPod } from '../service/history.ts';
+import { computeOverlapMs, groupByPod } from './intervals.ts';
 
 type ReadingCounts = Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;
 

@@ -11,10 +11,10 @@ import { hasStageFlag } from '../../../base/model/stages.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { ALL_TRAFFIC, type VersionRole } from '../../../base/util/units.ts';
-import { countExpectedRequests } from '../comparison/unanswered.ts';
-import { getMetricCalibration } from '../comparison/verdict.ts';
-import { listPodIntervals } from '../service/history.ts';
+import { getMetricCalibration } from './calibration.ts';
+import { countExpectedRequests } from './expected-requests.ts';
 import type { Cursors } from './increments.ts';
+import { listPodIntervals } from './intervals.ts';
 
 const DISPROVED_KEY = 'probes-not-counted';
 

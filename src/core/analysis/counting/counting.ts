@@ -6,8 +6,7 @@ import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { addRequestCounts } from '../comparison/evidence.ts';
-import { groupByPod } from '../service/history.ts';
+import { addRequestCounts } from '../statistics/evidence.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
 import { withoutRequestsCountedAhead, withZeroStartOfSeriesCountedAhead } from './counted-ahead.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';
@@ -25,6 +24,7 @@ import {
   resumeRestartedCounters,
   sumIncrements,
 } from './increments.ts';
+import { groupByPod } from './intervals.ts';
 import type { NewSeriesOptions } from './new-series.ts';
 import { getLastPointTime } from './new-series.ts';
 import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';

@@ -7,7 +7,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
-import { getMetricCalibration } from '../comparison/verdict.ts';
+import { getMetricCalibration } from './calibration.ts';
 
 /**
  * A step only waits for `min-requests` if it expects this multiple of them. A step that expects exactly `min-requests`

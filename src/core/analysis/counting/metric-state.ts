@@ -5,9 +5,9 @@ import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { NO_EVIDENCE, ZERO_COUNTS } from '../comparison/evidence.ts';
-import { getMetricCalibration } from '../comparison/verdict.ts';
-import { emptyQueryWindow } from '../thresholds/sliding-window.ts';
+import { NO_EVIDENCE, ZERO_COUNTS } from '../statistics/evidence.ts';
+import { getMetricCalibration } from './calibration.ts';
+import { emptyQueryWindow } from './sliding-window.ts';
 
 export const NO_PENDING_SHARE: PendingShareCounts = { stable: 0, canary: 0, scrapes: 0 };
 const ZERO_COUNTS_BY_VERSION: CountsByVersion = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };

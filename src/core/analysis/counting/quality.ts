@@ -7,7 +7,7 @@ import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { groupByPod } from '../service/history.ts';
+import { groupByPod } from './intervals.ts';
 import { listRequestSeries } from './new-series.ts';
 
 /** Counters count as shared after this many leaps. Fewer could be a process that restarted soon after its start. */

@@ -7,7 +7,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { type EventRate, scoreHigherRate } from '../comparison/poisson.ts';
+import { type EventRate, scoreHigherRate } from '../statistics/poisson.ts';
 import { getVersionUnderTest } from './metric-state.ts';
 
 /**

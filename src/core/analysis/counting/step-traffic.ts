@@ -12,8 +12,8 @@ import { getStepWeightVerifiedAt } from '../../../base/model/trickle.ts';
 import { isWorker } from '../../../base/model/worker.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { computeOverlapMs, groupByPod } from '../service/history.ts';
 import { countUnscrapedCanaryPods, getNewestScrapeTime } from './failed-scrapes.ts';
+import { computeOverlapMs, groupByPod } from './intervals.ts';
 
 const MAX_STORED_STEPS = 20;
 const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, expectedRequests: 0, answered: 0 };

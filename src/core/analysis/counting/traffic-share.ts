@@ -4,9 +4,9 @@ import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { groupByPod, measureTimeSpan } from '../service/history.ts';
 import { sumScrapedCounts } from './counting.ts';
 import type { CountingGap } from './increments.ts';
+import { groupByPod, measureTimeSpan } from './intervals.ts';
 import { NO_PENDING_SHARE } from './metric-state.ts';
 
 const NO_TIME: Readonly<Record<VersionRole, Ms>> = { stable: 0, canary: 0 };

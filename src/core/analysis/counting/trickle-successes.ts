@@ -9,8 +9,8 @@ import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { PROBES_PER_POD_PER_SECOND } from '../../../base/model/trickle.ts';
 import { isAbandonedStatus, isClientError } from '../../../base/promql/statuses.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { measureTimeSpan } from '../service/history.ts';
 import { withAssumedProbesAsUsers } from './assumed-probes.ts';
+import { measureTimeSpan } from './intervals.ts';
 
 /** The canary answers once this many of its requests have succeeded. */
 export const MIN_TRICKLE_SUCCESSES = 6;

@@ -1,7 +1,7 @@
 // Arithmetic on user requests that keeps track of the assumed probes beside them.
 
 import type { UserCounts } from '../../../base/model/evidence.ts';
-import { ZERO_COUNTS } from '../comparison/evidence.ts';
+import { ZERO_COUNTS } from '../statistics/evidence.ts';
 
 const combineUserCounts = (a: UserCounts, b: UserCounts, sign: 1 | -1): UserCounts => {
   const counts = { requests: a.requests + sign * b.requests, failures: a.failures + sign * b.failures };

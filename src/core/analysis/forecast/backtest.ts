@@ -6,7 +6,11 @@ import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { findObviousFailure } from '../comparison/backstop.ts';
+import type { PodInterval } from '../counting/intervals.ts';
+import { findHistoryEnd, measureTimeSpan } from '../counting/intervals.ts';
+import { subtractUserCounts } from '../counting/user-counts.ts';
+import { ODDS_THRESHOLDS } from '../questions/compare-rates.ts';
+import { findObviousFailure } from '../statistics/backstop.ts';
 import {
   addRequestCounts,
   computeFailureRatio,
@@ -14,11 +18,8 @@ import {
   sumRequestCounts,
   updateEvidence,
   ZERO_COUNTS,
-} from '../comparison/evidence.ts';
-import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../comparison/verdict.ts';
-import { subtractUserCounts } from '../counting/user-counts.ts';
-import type { PodInterval } from '../service/history.ts';
-import { findHistoryEnd, measureTimeSpan } from '../service/history.ts';
+} from '../statistics/evidence.ts';
+import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
 import { analyseSimulatedMetrics } from './simulate.ts';
 
 /** One metric's counts on stable's pods before the rollout. */

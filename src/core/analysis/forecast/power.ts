@@ -5,9 +5,9 @@ import type { Calibration } from '../../../base/model/plan.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
-import { BROKEN_CANARY } from '../comparison/trickle.ts';
-import { buildEvidenceSettings } from '../comparison/verdict.ts';
+import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence } from '../statistics/evidence.ts';
+import { BROKEN_CANARY } from '../verdict/trickle.ts';
+import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
 import type { BacktestPlan } from './backtest.ts';
 import { analyseSimulatedMetrics } from './simulate.ts';
 

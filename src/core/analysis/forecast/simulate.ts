@@ -4,8 +4,8 @@ import type { EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricVerdict } from '../../../base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { analyseMetrics } from '../comparison/verdict.ts';
 import { createMetricState, createSequentialTestState } from '../counting/metric-state.ts';
+import { analyseMetrics } from '../questions/compare-rates.ts';
 
 export interface SimulatedMetric {
   readonly spec: PlannedCounter;

@@ -4,9 +4,9 @@ import type { PodHealth } from '../../../base/model/pod-health.ts';
 import type { PodFailureCounts, PodsState, TrackedPod } from '../../../base/model/pods-state.ts';
 import { formatCount } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { buildSimpleSettings, computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
-import { formatEvidenceScore } from '../comparison/verdict-text.ts';
+import { formatEvidenceScore } from '../questions/verdict-text.ts';
 import { DEFAULT_TOLERANCE } from '../service/overdispersion-estimate.ts';
+import { buildSimpleSettings, computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../statistics/evidence.ts';
 import { describeOomKill, findCanaryOnlyOomKill } from './oom-kills.ts';
 
 const POD_TEST_SETTINGS = buildSimpleSettings(DEFAULT_TOLERANCE);

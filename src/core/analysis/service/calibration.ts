@@ -6,15 +6,15 @@ import type { PlannedCounter, PlannedLatency, PlannedMetric } from '../../../bas
 import { isCountingResponses } from '../../../base/model/planned-metric.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { computeFailureRatio, sumRequestCounts, ZERO_COUNTS } from '../comparison/evidence.ts';
-import { filterSeriesByPod } from '../counting/pod-filter.ts';
 import {
   findHistoryEnd,
   listPodIntervals,
   listPodLatencyIntervals,
   measureTimeSpan,
   type PodInterval,
-} from './history.ts';
+} from '../counting/intervals.ts';
+import { filterSeriesByPod } from '../counting/pod-filter.ts';
+import { computeFailureRatio, sumRequestCounts, ZERO_COUNTS } from '../statistics/evidence.ts';
 import { measureRecurringIncidentMs } from './incidents.ts';
 import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 import {

@@ -1,5 +1,8 @@
 import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
 import { estimateDispersion, MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 
 /** Returns the calibration with the dispersion factor (phi) that was learned during the rollout, if there is one. */
@@ -61,4 +64,10 @@ const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
     floorLogRatios: scaleLogs(evidence.floorLogRatios),
     upperBoundLogRatios: scaleLogs(evidence.upperBoundLogRatios),
   };
+};
+
+/** Returns the burst size of a metric's failures, as it is known at this point of the rollout. */
+export const getCurrentDispersion = ({ plan }: Rollout, { name, streams: [stream] }: MetricState): number => {
+  const calibration = getMetricCalibration(plan.analysis, name);
+  return stream === undefined ? calibration.dispersion : withLearnedDispersion(calibration, stream).dispersion;
 };

@@ -6,7 +6,7 @@ import { isHealthRoute, isProbeRoute } from '../../../base/model/http-routes.ts'
 import type { Sample } from '../../../base/model/sample.ts';
 import type { CountedProbe, Signals } from '../../../base/model/signals.ts';
 import { sumBy } from '../../../base/util/sums.ts';
-import type { PodInterval } from './history.ts';
+import type { PodInterval } from '../counting/intervals.ts';
 import {
   doRequestsAlwaysCoverProbes,
   IDLE_WINDOW_MS,

@@ -4,7 +4,7 @@ import type { Sample } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { listPodIntervals, measureTimeSpan, type PodInterval } from './history.ts';
+import { listPodIntervals, measureTimeSpan, type PodInterval } from '../counting/intervals.ts';
 
 export interface IdlePeriod {
   readonly durationMs: Ms;

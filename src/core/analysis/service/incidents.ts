@@ -3,8 +3,8 @@
 
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { addRequestCounts, computeFailureRatio, ZERO_COUNTS } from '../comparison/evidence.ts';
-import type { PodInterval } from './history.ts';
+import type { PodInterval } from '../counting/intervals.ts';
+import { addRequestCounts, computeFailureRatio, ZERO_COUNTS } from '../statistics/evidence.ts';
 
 const MIN_BLOCK_MS: Ms = 30_000;
 /**

@@ -2,9 +2,9 @@ import type { DispersionSums, RequestCounts } from '../../../base/model/evidence
 import type { Calibration } from '../../../base/model/plan.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { sumRequestCounts } from '../comparison/evidence.ts';
-import type { PodInterval } from './history.ts';
-import { groupByPod } from './history.ts';
+import type { PodInterval } from '../counting/intervals.ts';
+import { groupByPod } from '../counting/intervals.ts';
+import { sumRequestCounts } from '../statistics/evidence.ts';
 import { computeMedianScrapeInterval, withoutIncidents } from './incidents.ts';
 
 /** The canary may fail this many times as often as stable, unless stable's pods differ from each other. */

@@ -4,7 +4,7 @@ import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } fr
 import type { Calibration } from '../../../base/model/plan.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { addRequestCounts } from '../comparison/evidence.ts';
+import { addRequestCounts } from '../statistics/evidence.ts';
 import { addFailureSplit, EMPTY_DISPERSION_SUMS, toDispersionEstimate } from './overdispersion-estimate.ts';
 
 /** One pod's counts between two scrapes. `at` is the time of the second scrape. */

@@ -3,8 +3,8 @@
 import type { Calibration } from '../../../base/model/plan.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import type { PodInterval } from './history.ts';
-import { countRequestsInRange, findHistoryEnd, measureTimeSpan } from './history.ts';
+import type { PodInterval } from '../counting/intervals.ts';
+import { countRequestsInRange, findHistoryEnd, measureTimeSpan } from '../counting/intervals.ts';
 import { computeMedianScrapeInterval } from './incidents.ts';
 
 const BLOCK_MS: Ms = 60_000;

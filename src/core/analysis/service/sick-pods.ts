@@ -3,10 +3,11 @@
 
 import type { RequestCounts, SickPod } from '../../../base/model/evidence.ts';
 import type { PlannedCounter, PlannedLatency } from '../../../base/model/planned-metric.ts';
-import { computeFailureRatio, sumRequestCounts } from '../comparison/evidence.ts';
-import { scoreHigherRate, toFailureRate } from '../comparison/poisson.ts';
-import { getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
-import type { PodInterval } from './history.ts';
+import { getMsPerHistogramUnit } from '../counting/histograms.ts';
+import type { PodInterval } from '../counting/intervals.ts';
+import { computeFailureRatio, sumRequestCounts } from '../statistics/evidence.ts';
+import { scoreHigherRate, toFailureRate } from '../statistics/poisson.ts';
+import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
 
 /**
  * A sick pod fails `factor` times as often as the others, with a log-likelihood ratio of `logOdds`. It does so in each of

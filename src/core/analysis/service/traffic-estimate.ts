@@ -8,7 +8,7 @@ import type { Spec } from '../../../base/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../../../base/util/format.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { listPodIntervals, measureTimeSpan } from './history.ts';
+import { listPodIntervals, measureTimeSpan } from '../counting/intervals.ts';
 import { findIdlePeriod, type IdlePeriod } from './idle-period.ts';
 
 /** Stable's history must be at least this long to give a reliable request rate. */

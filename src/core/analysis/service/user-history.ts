@@ -5,8 +5,8 @@ import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { groupByPod, listPodIntervals, type PodInterval } from '../counting/intervals.ts';
 import { listRequestSeries, mapSampleSeries, withAppPodNames } from '../counting/new-series.ts';
-import { groupByPod, listPodIntervals, type PodInterval } from './history.ts';
 
 /**
  * Stable's requests are compared with its expected health probes over windows of this length. A window is long enough

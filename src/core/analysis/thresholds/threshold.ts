@@ -10,7 +10,7 @@ import { listExpressionSelectors } from '../../../base/promql/expression.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import { formatNumber, formatVersionName } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { buildVerdict } from '../comparison/check.ts';
+import { buildVerdict } from '../questions/answer.ts';
 import { parseMetricPromql } from './query-range.ts';
 import { getMinRateWindowMs } from './query-windows.ts';
 import type { ReferenceScale } from './totals.ts';

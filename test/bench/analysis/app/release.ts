@@ -11,7 +11,7 @@ import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { needsTrickle } from '../../../../src/base/model/trickle.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
-import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
+import { getMetricCalibration } from '../../../../src/core/analysis/counting/calibration.ts';
 import { isTrickleOver } from '../../../../src/core/analysis/verdicts.ts';
 import {
   advanceControl,

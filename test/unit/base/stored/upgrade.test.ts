@@ -12,7 +12,7 @@ import { findStableRequirement } from '../../../../src/base/model/serving.ts';
 import { parseStoredRollout, STATE_VERSION } from '../../../../src/base/stored/rollout.ts';
 import { upgradeReleaseNote, upgradeState } from '../../../../src/base/stored/upgrade/state.ts';
 import type { UnknownRecord } from '../../../../src/base/util/shape.ts';
-import { countRequestsSinceStep } from '../../../../src/core/analysis/comparison/counted-requests.ts';
+import { countRequestsSinceStep } from '../../../../src/core/analysis/questions/counted-requests.ts';
 import { hasHaltedAfterCleanup } from '../../../../src/core/rollout/status.ts';
 import { buildNotePatch, noteSchema, readReleaseNote } from '../../../../src/releases/controllers/release-note.ts';
 import { parseReleaseRecord } from '../../../../src/releases/whole-release/objects/record.ts';

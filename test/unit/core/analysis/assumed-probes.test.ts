@@ -3,10 +3,10 @@ import { toReportedCounts } from '../../../../src/base/model/reported-counts.ts'
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
-import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
 import { checkAssumedProbes, isGuessingProbes } from '../../../../src/core/analysis/counting/assumed-probes.ts';
+import { getMetricCalibration } from '../../../../src/core/analysis/counting/calibration.ts';
 import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
-import { updateCounterMetric } from '../../../../src/core/analysis/counting/update-metric.ts';
+import { updateCounterMetric } from '../../../../src/core/analysis/poll/update-metric.ts';
 import { findFirstSimulatedState } from '../rollout/machine/observing.ts';
 
 const PROBE = { route: null, intervalMs: 5_000, isStartup: false };

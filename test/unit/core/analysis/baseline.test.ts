@@ -1,12 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { EvidenceStream, RequestCounts } from '../../../../src/base/model/evidence.ts';
 import type { Sample, Series } from '../../../../src/base/model/sample.ts';
-import {
-  compareWithStableBaseline,
-  withoutDuplicateScrapes,
-} from '../../../../src/core/analysis/comparison/baseline.ts';
-import { computeEvidenceScore, ZERO_COUNTS } from '../../../../src/core/analysis/comparison/evidence.ts';
+import { compareWithStableBaseline, withoutDuplicateScrapes } from '../../../../src/core/analysis/counting/baseline.ts';
 import { createSequentialTestState } from '../../../../src/core/analysis/counting/metric-state.ts';
+import { computeEvidenceScore, ZERO_COUNTS } from '../../../../src/core/analysis/statistics/evidence.ts';
 import { createRandomStream } from '../../../sandbox/random.ts';
 import { buildRouterTarget } from '../../adapters/routers/routes.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describePartOfStep } from '../../../../src/core/analysis/comparison/counted-requests.ts';
+import { describePartOfStep } from '../../../../src/core/analysis/questions/counted-requests.ts';
 
 const buildCounts = ([canary, stable]: readonly [number, number]) => ({
   canary: { requests: canary, failures: 0 },

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
-import { assessSymptom } from '../../../../src/core/analysis/recheck/doubt.ts';
-import { checkSharedDegradation, MAX_DEGRADED_HOLD_MS } from '../../../../src/core/analysis/recheck/overload.ts';
-import { toStreamCountName } from '../../../../src/core/analysis/recheck/symptom.ts';
+import { toStreamCountName } from '../../../../src/core/analysis/counting/service-counts.ts';
+import { assessSymptom } from '../../../../src/core/analysis/experiments/doubt.ts';
+import { checkSharedDegradation } from '../../../../src/core/analysis/verdict/overload.ts';
+import { MAX_DEGRADED_HOLD_MS } from '../../../../src/core/analysis/windows/rechecks.ts';
 import { buildRolloutAtFirstWeight, getFirstMetricState } from '../rollout/metric-polls.ts';
 import { COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 

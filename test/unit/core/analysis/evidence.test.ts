@@ -13,7 +13,7 @@ import {
   NO_EVIDENCE,
   UPPER_BOUND_MULTIPLES,
   updateEvidence,
-} from '../../../../src/core/analysis/comparison/evidence.ts';
+} from '../../../../src/core/analysis/statistics/evidence.ts';
 import { chooseCaseCount } from '../../../case-sampling.ts';
 import {
   computeExactScore,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
 import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
-import { checkResponsesAtFullLoad } from '../../../../src/core/analysis/comparison/full-load-responses.ts';
+import { checkResponsesAtFullLoad } from '../../../../src/core/analysis/verdict/full-load-responses.ts';
 import { enterStageByName } from '../../../../src/core/rollout/machine/stage.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
 import type { Control } from '../../../../src/base/model/recheck.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
-import { findHangingControl } from '../../../../src/core/analysis/control/harm.ts';
+import { findHangingControl } from '../../../../src/core/analysis/experiments/control-harm.ts';
 
 const SCRAPE_MS = 15_000;
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { BucketSeries, Sample, Series } from '../../../../src/base/model/sample.ts';
-import { listPodIntervals } from '../../../../src/core/analysis/service/history.ts';
+import { listPodIntervals } from '../../../../src/core/analysis/counting/intervals.ts';
 
 type Points = Series['points'];
 

@@ -5,7 +5,7 @@ import type { MetricState } from '../../../../src/base/model/metric.ts';
 import type { PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
 import type { Recheck } from '../../../../src/base/model/recheck.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
-import { assessNewPods } from '../../../../src/core/analysis/warm-up/new-pods.ts';
+import { assessNewPods } from '../../../../src/core/analysis/verdict/new-pods.ts';
 import { buildTestRollout } from '../../../fakes/rollout.ts';
 
 const SLOW_WARM_UP = [1.16, 1.21, 1.73, 1.4, 1.5];

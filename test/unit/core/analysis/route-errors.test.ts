@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
-import { findWorstRoute } from '../../../../src/core/analysis/comparison/route-errors.ts';
+import { findWorstRoute } from '../../../../src/core/analysis/questions/success/route-errors.ts';
 
 type Counts = readonly [failures: number, requests: number];
 

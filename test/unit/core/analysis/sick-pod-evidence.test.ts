@@ -3,14 +3,14 @@ import { REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.
 import type { MetricState } from '../../../../src/base/model/metric.ts';
 import type { PlannedCounter } from '../../../../src/base/model/planned-metric.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
-import { recordSickPod } from '../../../../src/core/analysis/comparison/sick-pod.ts';
 import {
   countAllRequests,
   countSymptom,
   sumReferenceCounts,
   toStreamCountName,
-} from '../../../../src/core/analysis/recheck/symptom.ts';
+} from '../../../../src/core/analysis/counting/service-counts.ts';
 import { EMPTY_DISPERSION_SUMS } from '../../../../src/core/analysis/service/overdispersion-estimate.ts';
+import { recordSickPod } from '../../../../src/core/analysis/windows/sick-pod.ts';
 
 const toCounts = (requests: number) => ({ [toCountKey(REQUESTS_KEY, '')]: requests });
 const toScrape = (pod: string) => ({ pod, from: 0, to: 15_000, requests: 100, failures: [10], counts: toCounts(100) });

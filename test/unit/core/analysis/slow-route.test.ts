@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
-import type { AnalysisContext, ScoredMetric } from '../../../../src/core/analysis/comparison/scored-metric.ts';
-import { buildSlowPodsVerdict } from '../../../../src/core/analysis/comparison/verdict-text.ts';
+import type { AnalysisContext, ScoredMetric } from '../../../../src/core/analysis/questions/scored-metric.ts';
+import { buildSlowPodsVerdict } from '../../../../src/core/analysis/questions/verdict-text.ts';
 
 const countRoute = (route: string, requests: number, meanMs: number) => ({
   [toCountKey(REQUESTS_KEY, route)]: requests,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
 import type { PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
-import { toReferenceVersionCountKey } from '../../../../src/core/analysis/comparison/latency-profiles.ts';
-import { classifySlowdown } from '../../../../src/core/analysis/comparison/slowdown.ts';
+import { classifySlowdown } from '../../../../src/core/analysis/questions/speed/slowdown.ts';
+import { toReferenceVersionCountKey } from '../../../../src/core/analysis/windows/latency-profiles.ts';
 
 const SPEC = { kind: 'latency', unit: 'ms', bound: null } as PlannedLatency;
 const AFTER_MAX_HOLD = { latencyBounds: [null], mayStillWarmUp: false, hasReachedMaxHold: true };

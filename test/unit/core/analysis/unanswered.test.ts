@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
 import type { PlannedMetric } from '../../../../src/base/model/planned-metric.ts';
-import { findUnansweredEvidence } from '../../../../src/core/analysis/comparison/unanswered.ts';
 import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
+import { findUnansweredEvidence } from '../../../../src/core/analysis/verdict/unanswered.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 
 const PROBE = { route: null, intervalMs: 10_000, isStartup: false };

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { MetricVerdict } from '../../../../src/base/model/metric.ts';
-import type { AnalysisContext } from '../../../../src/core/analysis/comparison/scored-metric.ts';
-import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
-import { formatEvidenceScore } from '../../../../src/core/analysis/comparison/verdict-text.ts';
+import { getMetricCalibration } from '../../../../src/core/analysis/counting/calibration.ts';
+import type { AnalysisContext } from '../../../../src/core/analysis/questions/scored-metric.ts';
+import { formatEvidenceScore } from '../../../../src/core/analysis/questions/verdict-text.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 import {
   computeVerdictsFromCounts,

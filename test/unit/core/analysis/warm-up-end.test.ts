@@ -7,13 +7,13 @@ import type { PlannedLatency } from '../../../../src/base/model/planned-metric.t
 import type { Control, Recheck } from '../../../../src/base/model/recheck.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { getAgeAfterGroups } from '../../../../src/base/model/warm-up.ts';
-import { toReferenceVersionCountKey } from '../../../../src/core/analysis/comparison/latency-profiles.ts';
 import {
   computeUnexplainedSlowdown,
   hasCanaryMissedWarmUp,
   RELEVANT_SLOWDOWN,
 } from '../../../../src/core/analysis/control.ts';
-import { findEndlessWarmUp } from '../../../../src/core/analysis/warm-up/end.ts';
+import { findEndlessWarmUp } from '../../../../src/core/analysis/verdict/warm-up-end.ts';
+import { toReferenceVersionCountKey } from '../../../../src/core/analysis/windows/latency-profiles.ts';
 import { buildTestRollout } from '../../../fakes/rollout.ts';
 
 const buildControl = (extraLatency: readonly number[], fields: Partial<Control>) =>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
-import { seemsTotalLower } from '../../../../src/core/analysis/comparison/unanswered.ts';
-import { describeCountsOfProbes, findLowShare } from '../../../../src/core/analysis/comparison/work-share.ts';
+import { seemsTotalLower } from '../../../../src/core/analysis/verdict/unanswered.ts';
+import { describeCountsOfProbes, findLowShare } from '../../../../src/core/analysis/verdict/work-share.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 
 /** One minute at 10% and one at 50%. */

@@ -1,4 +1,4 @@
-import type { EvidenceObservation, EvidenceSettings } from '../../../../src/core/analysis/comparison/evidence.ts';
+import type { EvidenceObservation, EvidenceSettings } from '../../../../src/core/analysis/statistics/evidence.ts';
 
 /**
  * A second implementation of the evidence score, computed from its definition over all polls at once. It multiplies

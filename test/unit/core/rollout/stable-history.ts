@@ -1,6 +1,6 @@
 import type { Calibration, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
-import type { PodInterval } from '../../../../src/core/analysis/service/history.ts';
+import type { PodInterval } from '../../../../src/core/analysis/counting/intervals.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';
 import { createMulberry32Random } from './random.ts';
 

@@ -3,15 +3,13 @@ import type { MetricVerdict } from '../../../../src/base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
 import type { PlannedCounter, PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
 import { getOtherVersion } from '../../../../src/base/util/units.ts';
-import { markStepStartInTotals } from '../../../../src/core/analysis/comparison/counted-requests.ts';
-import { addRequestCounts, updateEvidence } from '../../../../src/core/analysis/comparison/evidence.ts';
-import type { AnalysisContext, MetricInput } from '../../../../src/core/analysis/comparison/scored-metric.ts';
-import {
-  analyseMetrics,
-  buildEvidenceSettings,
-  getMetricCalibration,
-} from '../../../../src/core/analysis/comparison/verdict.ts';
+import { getMetricCalibration } from '../../../../src/core/analysis/counting/calibration.ts';
 import { createSequentialTestState } from '../../../../src/core/analysis/counting/metric-state.ts';
+import { analyseMetrics } from '../../../../src/core/analysis/questions/compare-rates.ts';
+import type { AnalysisContext, MetricInput } from '../../../../src/core/analysis/questions/scored-metric.ts';
+import { addRequestCounts, updateEvidence } from '../../../../src/core/analysis/statistics/evidence.ts';
+import { markStepStartInTotals } from '../../../../src/core/analysis/windows/comparing.ts';
+import { buildEvidenceSettings } from '../../../../src/core/analysis/windows/evidence-settings.ts';
 import { OWN_HISTOGRAM_ROLE } from '../../../fakes/metric-roles.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';
 

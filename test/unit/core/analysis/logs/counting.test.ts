@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { hideLikelySecretsInLogLine } from '../../../../../src/config/secrets/patterns.ts';
+import { countNewLogErrors, MAX_LINES_PER_READ } from '../../../../../src/core/analysis/logs/count-errors.ts';
 import {
   addLogsReading,
   computeLogsVerdict,
   INITIAL_LOGS_STATE,
-} from '../../../../../src/core/analysis/logs/compare-logs.ts';
-import { countNewLogErrors, MAX_LINES_PER_READ } from '../../../../../src/core/analysis/logs/count-errors.ts';
+} from '../../../../../src/core/analysis/questions/success/logged-errors.ts';
 
 const START = Date.UTC(2026, 0, 2);
 const PERIOD = { durationMs: 10_000, lastLineAt: null };

@@ -9,7 +9,7 @@ import {
   NO_EVIDENCE,
   UPPER_BOUND_MULTIPLES,
   updateEvidence,
-} from '../../../../../src/core/analysis/comparison/evidence.ts';
+} from '../../../../../src/core/analysis/statistics/evidence.ts';
 
 /**
  * Every possible outcome of one poll, with its probability. The tests enumerate the outcomes instead of sampling them,

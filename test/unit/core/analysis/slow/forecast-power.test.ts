@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { Detection, RegressionFactor } from '../../../../../src/base/model/forecast.ts';
-import {
-  computeEvidenceScore,
-  NO_EVIDENCE,
-  updateEvidence,
-} from '../../../../../src/core/analysis/comparison/evidence.ts';
-import { buildEvidenceSettings } from '../../../../../src/core/analysis/comparison/verdict.ts';
 import type { ForecastSchedule, TrafficProfile } from '../../../../../src/core/analysis/forecast/power.ts';
 import {
   estimateCostOfFullyBrokenCanary,
   estimateDetectionTimes,
 } from '../../../../../src/core/analysis/forecast/power.ts';
+import {
+  computeEvidenceScore,
+  NO_EVIDENCE,
+  updateEvidence,
+} from '../../../../../src/core/analysis/statistics/evidence.ts';
+import { buildEvidenceSettings } from '../../../../../src/core/analysis/windows/evidence-settings.ts';
 import { createMulberry32Random } from '../../rollout/random.ts';
 import {
   buildTestCalibration,

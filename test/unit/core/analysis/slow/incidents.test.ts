@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { PodInterval } from '../../../../../src/core/analysis/service/history.ts';
+import type { PodInterval } from '../../../../../src/core/analysis/counting/intervals.ts';
 import { estimateDispersionAndTolerance } from '../../../../../src/core/analysis/service/overdispersion-estimate.ts';
 import { chooseCaseCount } from '../../../../case-sampling.ts';
 import { createMulberry32Random } from '../../rollout/random.ts';

@@ -6,7 +6,7 @@ import {
   type PlannedRequest,
 } from '../../../../../src/base/model/load.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
-import { analyseLoadTestRound, INITIAL_LOAD_STATE } from '../../../../../src/core/analysis/comparison/load.ts';
+import { analyseLoadTestRound, INITIAL_LOAD_STATE } from '../../../../../src/core/analysis/questions/load.ts';
 import { createRandomStream } from '../../../../sandbox/random.ts';
 
 interface MockResponse {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Evidence, RequestCounts } from '../../../../../src/base/model/evidence.ts';
-import { NO_EVIDENCE, updateEvidence } from '../../../../../src/core/analysis/comparison/evidence.ts';
-import { analyseMetrics, buildEvidenceSettings } from '../../../../../src/core/analysis/comparison/verdict.ts';
+import { analyseMetrics } from '../../../../../src/core/analysis/questions/compare-rates.ts';
+import { NO_EVIDENCE, updateEvidence } from '../../../../../src/core/analysis/statistics/evidence.ts';
+import { buildEvidenceSettings } from '../../../../../src/core/analysis/windows/evidence-settings.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../../rollout/plan.ts';
 import { createMulberry32Random } from '../../rollout/random.ts';
 import { DEFAULT_ANALYSIS_CONTEXT } from '../../rollout/verdict-builders.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NO_EVIDENCE } from '../../../../../src/core/analysis/comparison/evidence.ts';
+import { NO_EVIDENCE } from '../../../../../src/core/analysis/statistics/evidence.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
 import { reopenSavedRollout } from '../../../../../src/core/rollout/machine/reopen.ts';
 import { buildThreeStepPlan } from '../plan.ts';

@@ -1,0 +1,129 @@
+import type { Sample, Series } from '../../../base/model/sample.ts';
+import { maxBy } from '../../../base/util/sums.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { listRequestSeries } from './new-series.ts';
+
+/** One pod's requests and failures between two scrapes of stable's history. */
+export interface PodInterval {
+  /** The pod name, or an empty string for series without a pod label. */
+  readonly pod: string;
+  readonly from: Ms;
+  readonly to: Ms;
+  readonly requests: number;
+  readonly failures: number;
+}
+
+type TimeRange = Pick<PodInterval, 'from' | 'to'>;
+
+/** A counter series, with the total (requests or failures) that it is added to or subtracted from. */
+interface SignedSeries {
+  readonly contributesTo: 'requests' | 'failures';
+  readonly sign: 1 | -1;
+  readonly series: Series;
+}
+
+/**
+ * Splits stable's history into requests and failures by pod and scrape interval. Only `counters` and `buckets` samples
+ * yield any.
+ *
+ * For a histogram, failures are the requests slower than `bound`, which must be one of its own bounds. With a null
+ * `bound` there are no failures.
+ *
+ * Counts from before a series' first point are unknown and left out. So is any interval in which a pod's counter
+ * decreases, because the cause may be a reset or a second Prometheus replica.
+ */
+export const listPodIntervals = (sample: Sample, bound: number | null): readonly PodInterval[] =>
+  sumSeriesPerPod(listRequestAndFailureSeries(sample, bound)).map((interval) =>
+    interval.failures > interval.requests ? { ...interval, failures: interval.requests } : interval,
+  );
+
+/** Returns the time from the first scrape to the last, or 0 without any. */
+export const measureTimeSpan = (intervals: readonly TimeRange[]): Ms => {
+  const end = findHistoryEnd(intervals);
+  return maxBy(intervals, ({ from }) => end - from);
+};
+
+export const findHistoryEnd = (intervals: readonly TimeRange[]): Ms => maxBy(intervals, ({ to }) => to);
+
+/** Splits a histogram's history in the same way, with the summed latency of the requests in place of the failures. */
+export const listPodLatencyIntervals = (sample: Sample): readonly PodInterval[] => {
+  const sums = sample.kind === 'buckets' ? (sample.sums ?? []) : [];
+  return sumSeriesPerPod([...listRequestAndFailureSeries(sample, null), ...signSeries(sums, 'failures')]);
+};
+
+const signSeries = (
+  list: readonly Series[],
+  contributesTo: SignedSeries['contributesTo'],
+  sign: 1 | -1 = 1,
+): SignedSeries[] => list.map((series) => ({ contributesTo, sign, series }));
+
+const sumSeriesPerPod = (allSeries: readonly SignedSeries[]): readonly PodInterval[] =>
+  [...Map.groupBy(allSeries, ({ series }) => series.pod ?? '')].flatMap(([pod, podSeries]) =>
+    sumSeriesPerScrape(pod, podSeries),
+  );
+
+const listRequestAndFailureSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
+  const all = listRequestSeries(sample);
+  if (sample.kind === 'counters') return [...signSeries(all, 'requests'), ...signSeries(sample.failures, 'failures')];
+  if (sample.kind !== 'buckets' || bound === null) return signSeries(all, 'requests');
+  const fast = sample.buckets.filter((series) => series.bound === bound);
+  const idsWithBound = new Set(fast.map(({ id }) => id));
+  const requests = all.filter(({ id }) => idsWithBound.has(id));
+  // The slow requests are all requests minus those in the bound's bucket.
+  return [
+    ...signSeries(requests, 'requests'),
+    ...signSeries(requests, 'failures'),
+    ...signSeries(fast, 'failures', -1),
+  ];
+};
+
+/**
+ * Sums one pod's series into requests and failures per scrape. The series have almost the same timestamps, so the
+ * request series with the most points defines the scrape times.
+ */
+const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodInterval[] => {
+  const scrapes = podSeries.reduce<Series['points']>(
+    (longest, { contributesTo, series }) =>
+      contributesTo === 'requests' && series.points.length > longest.length ? series.points : longest,
+    [],
+  );
+  const sums = { requests: scrapes.map(() => 0), failures: scrapes.map(() => 0) };
+  const discardedIndexes = new Set<number>();
+  for (const { contributesTo: total, sign, series } of podSeries) {
+    let [index, previousIndex] = [0, 0];
+    let last: Series['points'][number] | null = null;
+    for (const point of series.points) {
+      index = findNearestScrapeIndex(scrapes, point[0], index);
+      const increase = last === null ? 0 : point[1] - last[1];
+      if (increase >= 0 && Number.isFinite(increase)) sums[total][index] = (sums[total][index] ?? 0) + sign * increase;
+      else for (let tick = Math.min(previousIndex + 1, index); tick <= index; tick += 1) discardedIndexes.add(tick);
+      [last, previousIndex] = [point, index];
+    }
+  }
+  return scrapes.flatMap(([to], index) => {
+    const before = scrapes[index - 1];
+    if (before === undefined || discardedIndexes.has(index)) return [];
+    const requests = Math.max(0, sums.requests[index] ?? 0);
+    const failures = Math.max(0, sums.failures[index] ?? 0);
+    return [{ pod, from: before[0], to, requests, failures }];
+  });
+};
+
+/** Returns the index of the scrape nearest to a time, searching forward from the index `from`. */
+const findNearestScrapeIndex = (scrapes: Series['points'], at: Ms, from: number): number => {
+  const getDistance = (index: number): number => Math.abs((scrapes[index]?.[0] ?? 0) - at);
+  let index = from;
+  while (index + 1 < scrapes.length && getDistance(index + 1) <= getDistance(index)) index += 1;
+  return index;
+};
+
+export const groupByPod = <Item extends { readonly pod: string | null }>(items: readonly Item[]): Item[][] => [
+  ...Map.groupBy(items, ({ pod }) => pod).values(),
+];
+
+export const computeOverlapMs = (a: TimeRange, b: TimeRange): Ms =>
+  Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
+
+/** Returns the part of a scrape's requests that falls into a time range, if they were spread evenly. */
+export const countRequestsInRange = (scrape: TimeRange & { readonly requests: number }, range: TimeRange): number =>
+  (scrape.requests * computeOverlapMs(scrape, range)) / Math.max(1, scrape.to - scrape.from);

@@ -1,0 +1,193 @@
+// For each symptom that a control can explain: how it is measured in the canary and in the control.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { countRequestsInRange, groupByPod } from '../counting/intervals.ts';
+import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES } from '../counting/trickle-successes.ts';
+import { hasCanaryMissedWarmUp } from '../questions/speed/warm-up-end.ts';
+import { type EventRate, scoreHigherRate, scorePoissonShortfall } from '../statistics/poisson.ts';
+import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
+import { listPodHistories, sumPeriods } from '../windows/pod-history.ts';
+import { haveFastPodsSlowedDown } from '../windows/pod-trend.ts';
+import { computeLatencyAllowance, findFailuresAtStart, measureWarmUp, NO_WARM_UP } from '../windows/warm-up.ts';
+import { findSlowestRoute, isRouteSlowOnlyInCanary, measureRouteLevels } from './slow-route.ts';
+
+interface ControlReading {
+  readonly measured: SymptomLevel;
+  /** False while more requests could change the result. */
+  readonly isComplete: boolean;
+  /** What the service does with any version. Unset if the control lacks the symptom. */
+  readonly explanation?: Pick<Control, 'warmUp' | 'routedShare' | 'slowRoute'>;
+}
+
+interface ControlTest {
+  /** Returns the canary's level and the requests to match, or null if a control cannot explain this finding. */
+  readonly measureCanary: (rollout: Rollout, spec: PlannedCounter, metric: MetricState) => SymptomLevel | null;
+  /** Returns null if too few of the control's requests have been counted. */
+  readonly measureControl: (rollout: Rollout, running: RunningControl) => ControlReading | null;
+}
+
+/** A control, with the metric whose finding it tests. */
+export interface RunningControl {
+  readonly control: Control;
+  readonly spec: PlannedCounter;
+  readonly metric: MetricState;
+}
+
+const countRequestsOfNewestPod = (metric: MetricState, pods = 1): number => {
+  const requests = listPodHistories(metric).map((periods) => sumPeriods(periods, 'requests'));
+  return requests.length < pods ? 0 : Math.round(Math.min(...requests));
+};
+
+const countRequests = (metric: MetricState): number =>
+  Math.round(sumPeriods(listPodHistories(metric).flat(), 'requests'));
+
+const measureLatency = (metric: MetricState): number => {
+  const periods = listPodHistories(metric).flat();
+  return 1 + sumPeriods(periods, 'extraLatency') / Math.max(1, sumPeriods(periods, 'requests'));
+};
+
+const slownessTest: ControlTest = {
+  measureCanary: (_rollout, _spec, metric) =>
+    haveFastPodsSlowedDown(metric)
+      ? null
+      : { level: measureLatency(metric), requests: countRequestsOfNewestPod(metric) },
+  measureControl: (_, { control: { canary, pods, slowRoute }, metric }) => {
+    const warmUp = measureWarmUp('latency', metric);
+    if (warmUp === null) return null;
+    const measured = { level: measureLatency(metric), requests: countRequests(metric) };
+    const requestsPerPod = countRequestsOfNewestPod(metric, pods);
+    if (measured.level < Math.min(RELEVANT_SLOWDOWN.factor, 1 + Math.abs(canary.level - 1) / 2))
+      return { measured, isComplete: requestsPerPod >= 4 * FIRST_REQUESTS };
+    // The next pods will get older than the canary's did. A second scrape shows how the latency falls.
+    const isComplete =
+      requestsPerPod >= 2 * Math.max(FIRST_REQUESTS, canary.requests) &&
+      listPodHistories(metric).every((periods) => periods.length > 1);
+    const onRoute = slowRoute && measureRouteLevels(metric).get(slowRoute.route);
+    return {
+      measured,
+      isComplete,
+      explanation: { warmUp, ...(onRoute && { slowRoute: { ...slowRoute, measured: onRoute } }) },
+    };
+  },
+};
+
+/** Returns the canary's latency as a multiple of what its control's warm-up allows. */
+export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_UP }: Control): number => {
+  const requests = Math.max(1, canary.requests);
+  // A control may run out of time before it is as old as the canary. Its last age group then stands for the next one
+  // too, unless it is one of the first three, which may hold a short cold start.
+  const extraLatency = [...warmUp.extraLatency, ...warmUp.extraLatency.slice(3).slice(-1)];
+  const allowedLevel = 1 + computeLatencyAllowance({ ...warmUp, extraLatency }, { age: 0, requests }) / requests;
+  return symptom === 'slowness' ? canary.level / allowedLevel : 1;
+};
+
+/** Returns what a control for slowness must be compared with, from the canary's pods before they are replaced. */
+export const recordCanaryWarmUp = (metric: MetricState): Pick<Control, 'canaryExtraLatency' | 'slowRoute'> => {
+  const [warmUp, slowRoute] = [measureWarmUp('latency', metric), findSlowestRoute(metric)];
+  return { ...(warmUp && { canaryExtraLatency: warmUp.extraLatency }), ...(slowRoute && { slowRoute }) };
+};
+
+/** True if the canary is slow in another way than the control: on another route, or without getting faster. */
+export const isSlownessUnlikeControl = (control: Control): boolean =>
+  hasCanaryMissedWarmUp(control) || isRouteSlowOnlyInCanary(control);
+
+const firstFailuresTest: ControlTest = {
+  measureCanary: (_rollout, _spec, metric) => {
+    const level = findFailuresAtStart(metric);
+    return level === null ? null : { level, requests: countRequestsOfNewestPod(metric) };
+  },
+  measureControl: (_, { control: { canary, pods }, metric }) => {
+    const warmUp = measureWarmUp('counted', metric);
+    if (warmUp === null) return null;
+    const measured = { level: warmUp.failures, requests: countRequests(metric) };
+    const hasSymptom = measured.level >= canary.level / 2;
+    // A control that fails must also show when that ends.
+    const minRequests = hasSymptom ? FIRST_REQUESTS + measured.level : Math.min(FIRST_REQUESTS, canary.requests);
+    const isComplete = countRequestsOfNewestPod(metric, pods) >= minRequests;
+    return { measured, isComplete, ...(hasSymptom && { explanation: { warmUp } }) };
+  },
+};
+
+/** Counts each version's responses in the time for which all pods have whole scrapes since `since`. */
+const countConcurrentResponses = ({ recentScrapes }: MetricState, since: Ms) => {
+  const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
+  const wholeScrapes = [canary, stable].flatMap((readings) =>
+    groupByPod(readings).map((scrapes) => scrapes.filter(({ from }) => from >= since)),
+  );
+  const from = Math.max(...wholeScrapes.map((scrapes) => scrapes[0]?.from ?? 0));
+  const to = Math.min(...wholeScrapes.map((scrapes) => scrapes.at(-1)?.to ?? 0));
+  const count = (readings: readonly ScrapeReading[]) =>
+    sumBy(readings, (each) => countRequestsInRange(each, { from, to }));
+  return { canary: count(canary), stable: count(stable) };
+};
+
+/** The level is the share of the responses that the weight should yield, and `requests` is their number. */
+const toResponseLevel = (counts: Readonly<Record<VersionRole, number>>, weight: number): SymptomLevel => {
+  const requests = (counts.stable * weight) / (ALL_TRAFFIC - weight);
+  return { level: counts.canary / requests, requests };
+};
+
+const toRate = ({ level, requests }: SymptomLevel): EventRate => ({ events: level * requests, exposure: requests });
+
+/** The control's responses must exceed the canary's by this factor, with this log-likelihood ratio. */
+const MORE_RESPONSES = { factor: 1.1, logOdds: Math.log(20) } as const;
+
+const missingResponsesTest: ControlTest = {
+  measureCanary: ({ plan, traffic, record }, _, metric) => {
+    const step = metric.traffic?.countsByStep.find((entry) => entry.step === record.steps.length - 1);
+    // With sticky sessions, the share of the responses does not follow from the weight.
+    const canCompare = !hasStickySessions(plan.target) && traffic.desired.canary < ALL_TRAFFIC;
+    const hasFinding = metric.verdict.recheckCause !== undefined && step !== undefined && step.stable > 0;
+    return canCompare && hasFinding ? toResponseLevel(step, traffic.desired.canary) : null;
+  },
+  measureControl: ({ stage }, { control: { canary, weight, pods }, metric }) => {
+    const counts = countConcurrentResponses(metric, stage.verifiedAt ?? stage.since);
+    if (counts.stable === 0 || listPodHistories(metric).length < pods) return null;
+    const measured = toResponseLevel(counts, weight);
+    // Stable's count is the smaller one at a high weight, and then limits the precision.
+    const logOdds =
+      scoreHigherRate(toRate(measured), toRate(canary), MORE_RESPONSES.factor) * (1 - weight / ALL_TRAFFIC);
+    if (logOdds >= MORE_RESPONSES.logOdds) return { measured, isComplete: true };
+    const routedShare = Math.min(1, ((counts.canary / (counts.canary + counts.stable)) * ALL_TRAFFIC) / weight);
+    const isComplete = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
+    const hasShortfall = scorePoissonShortfall(counts.canary, measured.requests) >= MORE_RESPONSES.logOdds;
+    return isComplete || hasShortfall ? { measured, isComplete, explanation: { routedShare } } : null;
+  },
+};
+
+/** Probes are left in, because both versions get as many, and subtracting them would hide how much the counts vary. */
+const measureSuccesses = (rollout: Rollout, spec: PlannedCounter, metric: MetricState, since: Ms): SymptomLevel => {
+  const { withProbes, expected } = countTrickleSuccesses(rollout, spec, metric, since);
+  return { level: withProbes / Math.max(1, expected), requests: expected };
+};
+
+/** A trickle is too thin to measure the share that takes the route, so a control that is silent too explains nothing. */
+const silenceTest: ControlTest = {
+  measureCanary: (rollout, spec, metric) => measureSuccesses(rollout, spec, metric, rollout.stage.since),
+  measureControl: (rollout, { control, spec, metric }) => {
+    const measured = measureSuccesses(rollout, spec, metric, rollout.stage.verifiedAt ?? rollout.stage.since);
+    const isAnswered =
+      toRate(measured).events >= MIN_TRICKLE_SUCCESSES &&
+      scoreHigherRate(toRate(measured), toRate(control.canary), MORE_RESPONSES.factor) >= MORE_RESPONSES.logOdds;
+    return isAnswered ? { measured, isComplete: true } : { measured, isComplete: false, explanation: {} };
+  },
+};
+
+export const CONTROL_TESTS: Readonly<Record<Control['symptom'], ControlTest>> = {
+  slowness: slownessTest,
+  'first-failures': firstFailuresTest,
+  'missing-responses': missingResponsesTest,
+  silence: silenceTest,
+};
+
+/** With this many expected canary requests, the routed share has a standard error of about 5%. */
+export const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;

@@ -1,0 +1,198 @@
+// Decides whether a finding against the canary needs a recheck before it causes a rollback.
+
+import { LATENCY_SUM_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
+import type { RouteCounts, ScrapeReading } from '../../../base/model/readings.ts';
+import type { Doubt, Recheck, Symptom } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { ALL_TRAFFIC } from '../../../base/util/units.ts';
+import {
+  computeObservedMs,
+  computeServiceRequestRate,
+  countAllRequests,
+  countSymptom,
+  sumReferenceCounts,
+  sumScrapeReadings,
+  sumServiceCounts,
+} from '../counting/service-counts.ts';
+import type { SymptomAssessment } from '../questions/scored-metric.ts';
+import { compareWithRecurringIncidents } from '../service/recurring-incidents.ts';
+import { computePoissonLogLikelihoodRatio, scoreHigherRate } from '../statistics/poisson.ts';
+import { findExplainingRecheck, getLastRecheckEnd, getRecheckDurationMs } from '../windows/rechecks.ts';
+
+/** A rollout rechecks at most this often. Any further finding causes a rollback. */
+const MAX_RECHECKS = 5;
+/** A smaller rise of the service's total could also be the normal drift of real traffic. */
+const MIN_TOTAL_RISE = 1.2;
+/** A client that has only just begun hardly shows in the total yet. A recheck then looks for at least this rise. */
+const MIN_RECHECKED_RISE = 1.5;
+/** With this expected log-likelihood ratio, a symptom that continues is recognised in about 19 of 20 rechecks. */
+const MIN_EXPECTED_LOG_ODDS = 10;
+/** After a symptom continued at weight 0, the service must leave that level with this log-likelihood ratio. */
+const MIN_LOG_ODDS_OF_CHANGE = Math.log(100);
+/** With fewer recent requests, stable's healthy level is taken from the whole rollout. */
+const MIN_RECENT_STABLE_REQUESTS = 100;
+
+/**
+ * True if this run may take the canary's traffic away and give it back. Flagger and Argo Rollouts set their own
+ * weights, a selector switch moves all users at once, and `sweep` only samples the metrics.
+ */
+export const canRecheck = ({ plan, traffic, promotion, control, analysis: { rechecks = [] } }: Rollout): boolean =>
+  plan.controller === undefined &&
+  plan.target.selectors === undefined &&
+  plan.analysis.mode === 'decide' &&
+  traffic.desired.canary > 0 &&
+  promotion.committedAt === null &&
+  !control.isSampleOnly &&
+  rechecks.length < MAX_RECHECKS;
+
+/** A provider that reports in time buckets is too late for a recheck, and a dry-run metric must not move traffic. */
+export const canRecheckMetric = (rollout: Rollout, { provider, dryRun }: PlannedMetric): boolean =>
+  canRecheck(rollout) && provider === undefined && !dryRun;
+
+const wasScrapedSinceRecheck = (rollout: Rollout, metric: MetricState): boolean =>
+  computeObservedMs(metric, getLastRecheckEnd(rollout), rollout.plan.timings.counterIntervalMs) > 0;
+
+/**
+ * Returns how much of a symptom's count makes one independent event. A sum of latencies is not a count of events. It
+ * varies as much as one, if the standard deviation of latency is twice its mean.
+ */
+const computeSymptomEventSize = (counts: RouteCounts, symptom: Symptom): number => {
+  if (symptom.countKind !== LATENCY_SUM_KEY) return 1;
+  const mean = countSymptom(counts, symptom) / countSymptom(counts, { ...symptom, countKind: REQUESTS_KEY });
+  return mean > 0 && Number.isFinite(mean) ? 4 * mean : 1;
+};
+
+/** A healthy level of 0 is raised, because one stray event at weight 0 would otherwise be infinite evidence. */
+export const getPositiveHealthyLevel = ({ healthyLevel, degradedLevel }: Doubt): number =>
+  Math.max(healthyLevel, degradedLevel / 20);
+
+const computeSymptomLevel = (counts: RouteCounts, symptom: Symptom): number =>
+  countSymptom(counts, symptom) / Math.max(1, countAllRequests(counts));
+
+/**
+ * Returns a symptom's rate in the service during a recheck and since then. Returns null until every pod has been
+ * scraped again, because the canary's scrapes would stand for the whole service.
+ */
+const compareWithRecheck = (rollout: Rollout, metric: MetricState, symptom: Symptom, baseline: RouteCounts) => {
+  const since = getLastRecheckEnd(rollout);
+  if (!wasScrapedSinceRecheck(rollout, metric)) return null;
+  const eventSize = computeSymptomEventSize(baseline, symptom);
+  const toRate = (counts: RouteCounts) => ({
+    events: countSymptom(counts, symptom) / eventSize,
+    exposure: countAllRequests(counts),
+  });
+  return { before: toRate(baseline), current: toRate(sumServiceCounts(metric, ({ from }) => from >= since)) };
+};
+
+/** True if an earlier recheck showed that the service has this much of the symptom without the canary. */
+export const isSymptomExplained = (rollout: Rollout, metric: MetricState, symptom: Symptom): boolean => {
+  const baseline = findExplainingRecheck(rollout, metric.name, symptom.signal)?.baseline?.counts;
+  if (baseline === undefined) return false;
+  const rates = compareWithRecheck(rollout, metric, symptom, baseline);
+  return rates === null || scoreHigherRate(rates.current, rates.before, MIN_TOTAL_RISE) < MIN_LOG_ODDS_OF_CHANGE;
+};
+
+/** True if the client or incident that a recheck found has gone, so that it no longer explains anything. */
+export const hasOtherCauseEnded = (rollout: Rollout, metric: MetricState, { doubt, baseline }: Recheck): boolean => {
+  if (baseline === null || doubt.signal === 'unanswered') return false;
+  const rates = compareWithRecheck(rollout, metric, doubt, baseline.counts);
+  return rates !== null && scoreHigherRate(rates.before, rates.current, MIN_TOTAL_RISE) >= MIN_LOG_ODDS_OF_CHANGE;
+};
+
+/**
+ * True if a scrape shows the service's current level. At full load, scrapes of the last step would dilute a symptom.
+ * The canary's newest scrapes always count, because those of an idle stable have no requests.
+ */
+const isCurrentScrape = ({ traffic, plan, stage }: Rollout, metric: MetricState, scrape: ScrapeReading): boolean => {
+  if (traffic.desired.canary < ALL_TRAFFIC) return true;
+  if (stage.verifiedAt !== null && scrape.from >= stage.verifiedAt) return true;
+  return scrape.to > (metric.recentScrapes?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterIntervalMs / 2;
+};
+
+const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCounts =>
+  sumServiceCounts(
+    metric,
+    (scrape) => isCurrentScrape(rollout, metric, scrape) && scrape.from >= getLastRecheckEnd(rollout),
+  );
+
+const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
+  // During a recheck, stable also had the canary's clients.
+  const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
+  const recentStable = sumScrapeReadings(metric.recentScrapes?.readings.stable.filter(isAfterRecheck) ?? []);
+  const hasRecentStable = countAllRequests(recentStable) >= MIN_RECENT_STABLE_REQUESTS;
+  const stable = hasRecentStable ? recentStable : sumReferenceCounts(metric);
+  return {
+    ...symptom,
+    degradedLevel: computeSymptomLevel(sumCurrentServiceCounts(rollout, metric), symptom),
+    healthyLevel: computeSymptomLevel(stable, symptom),
+    countPerEvent: computeSymptomEventSize(stable, symptom),
+  };
+};
+
+const hasTotalRisen = ({ degradedLevel, healthyLevel }: Doubt): boolean =>
+  degradedLevel > MIN_TOTAL_RISE * healthyLevel;
+
+/** True if a recheck would have enough requests to tell the two levels of a symptom apart. */
+const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt: Doubt): boolean => {
+  if (!hasTotalRisen(doubt)) return false;
+  const requests =
+    computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan, doubt) - plan.timings.counterIntervalMs);
+  const exposure = requests / (doubt.countPerEvent ?? 1);
+  const logOdds = computePoissonLogLikelihoodRatio(
+    doubt.degradedLevel * exposure,
+    getPositiveHealthyLevel(doubt) * exposure,
+  );
+  return logOdds >= MIN_EXPECTED_LOG_ODDS;
+};
+
+/** True between a recheck at full load and the return of the weight. The evidence is then still that of full load. */
+const isReturningToFullLoad = (rollout: Rollout): boolean => {
+  const wasAtFullLoad = rollout.phase === 'promoting' || rollout.plan.steps[rollout.step]?.weight === ALL_TRAFFIC;
+  return wasAtFullLoad && getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY;
+};
+
+/**
+ * Assesses a finding that only the canary shows. Errors are the new version's fault if the router picks a version for
+ * each request, and stable serves at the same time. Every other finding can come from one client, or from an incident.
+ */
+export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Symptom): SymptomAssessment => {
+  const { plan, traffic, step } = rollout;
+  const isCanaryTested = metric.versionUnderTest === 'canary';
+  if (traffic.desired.canary === (isCanaryTested ? ALL_TRAFFIC : 0) && plan.target.selectors === undefined) {
+    const usualLevel = computeSymptomLevel(sumReferenceCounts(metric), symptom);
+    const incident = compareWithRecurringIncidents(plan, metric, symptom, usualLevel);
+    if (incident !== 'lasts-longer') return { kind: incident === 'may-end' ? 'unmeasured' : 'explained' };
+  }
+  if (!isCanaryTested) return { kind: 'certain' };
+  const isSticky = hasStickySessions(plan.target);
+  const isTrafficSplit = traffic.desired.canary < ALL_TRAFFIC && !isReturningToFullLoad(rollout);
+  if (symptom.signal === 'errors' && !isSticky && isTrafficSplit) return { kind: 'certain' };
+  if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
+  const lastRecheck = rollout.analysis.rechecks?.at(-1);
+  if (lastRecheck !== undefined && !wasScrapedSinceRecheck(rollout, metric)) {
+    // A control has not changed the service, and a finding that has returned at full load must not wait for more
+    // scrapes. Both keep the levels from before.
+    const hasLevels = lastRecheck.control !== undefined || lastRecheck.outcome === 'recovered';
+    const isSameFinding =
+      lastRecheck.doubt.signal === symptom.signal && lastRecheck.rollbackReason.metric === metric.name;
+    if (!hasLevels || !isSameFinding) return { kind: 'unmeasured' };
+    return lastRecheck.doubt.degradedLevel > 0 ? { kind: 'doubtful', doubt: lastRecheck.doubt } : { kind: 'certain' };
+  }
+  const doubt = measureSymptomLevels(rollout, metric, symptom);
+  if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
+  // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.
+  if (traffic.desired.canary === ALL_TRAFFIC && plan.target.selectors === undefined) {
+    if (hasTotalRisen(doubt)) return { kind: 'doubtful', doubt };
+    return { kind: countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0 ? 'too-small' : 'unmeasured' };
+  }
+  // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom. Those wait for a higher
+  // weight.
+  if (!isSticky && symptom.signal !== 'client-errors') return { kind: 'certain' };
+  if (step < plan.steps.length - 1) return { kind: 'too-small' };
+  // In the last step, a recheck that may show too little is still better than none.
+  const degradedLevel = Math.max(doubt.degradedLevel, MIN_RECHECKED_RISE * doubt.healthyLevel);
+  return degradedLevel > 0 ? { kind: 'doubtful', doubt: { ...doubt, degradedLevel } } : { kind: 'certain' };
+};

@@ -1,0 +1,80 @@
+// Decides whether a finding needs a control. A control is a fresh pod of the old version that takes the canary's place,
+// at the same weight.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import type { Control } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
+import { measureRequestsPerSecond } from './control-harm.ts';
+import { CONTROL_TESTS } from './control-tests.ts';
+import { canRecheckMetric } from './doubt.ts';
+
+/** A warm-up can differ with the load, so a later step may have a second control. */
+const MAX_CONTROLS = 2;
+
+const listControls = ({ analysis: { rechecks = [] } }: Rollout): readonly Control[] =>
+  rechecks.flatMap(({ control }) => (control === undefined || control.wasInterrupted ? [] : control));
+
+/** True if a canary pod has served more requests than a control that was still warming up when it ended. */
+const havePodsOutlivedControl = ({ analysis }: Rollout, { warmUp, measured, pods }: Control): boolean => {
+  const ages = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
+  const wasWarmingUp = 1 + (warmUp?.extraLatency.at(-1) ?? 0) >= RELEVANT_SLOWDOWN.factor;
+  return wasWarmingUp && ages.some(({ requests }) => requests > (measured?.requests ?? 0) / pods);
+};
+
+/** Returns the control for a symptom if the canary's pods have replaced it, and are still comparable with it. */
+export const findControlBeforePods = (rollout: Rollout, symptom: Control['symptom']): Control | null => {
+  const control = listControls(rollout).findLast((candidate) => candidate.symptom === symptom);
+  if (control === undefined || control.problem !== undefined || rollout.promotion.committedAt !== null) return null;
+  const hasMorePods = (rollout.observation?.canary?.ready ?? 0) > control.pods;
+  return hasMorePods || havePodsOutlivedControl(rollout, control) ? null : control;
+};
+
+/**
+ * True if the old version can take the canary's place. The canary Deployment must be the rollout's own, and its Service
+ * must have the old version's ports. A running check would test the wrong version.
+ */
+export const canRunControl = (rollout: Rollout, spec: PlannedCounter, symptom: Control['symptom']): boolean => {
+  const { target } = rollout.plan;
+  const controls = listControls(rollout);
+  return (
+    canRecheckMetric(rollout, spec) &&
+    getWorkloadKind(target).canarySource === 'created' &&
+    (target.wholeRelease?.portChanges ?? []).length === 0 &&
+    (rollout.checks.workflows ?? []).every(({ state }) => state === 'passed') &&
+    controls.every(({ problem }) => problem === undefined) &&
+    controls.filter((control) => control.symptom === symptom).length < MAX_CONTROLS &&
+    findControlBeforePods(rollout, symptom) === null
+  );
+};
+
+const findControlledSymptom = (
+  { stage }: Rollout,
+  { kind, judge }: PlannedCounter,
+  { verdict: { cause, evidenceScore, recheckCause } }: MetricState,
+): Control['symptom'] | null => {
+  if (stage.name === 'trickle' && ['no-users', 'unanswered', 'client-errors'].includes(cause ?? '')) return 'silence';
+  // A query's threshold applies whatever the cause.
+  if (judge !== 'comparison' && evidenceScore === null && recheckCause === undefined) return null;
+  if (cause === 'unanswered') return 'missing-responses';
+  if (cause !== undefined && cause !== 'per-route') return null;
+  return kind === 'latency' ? 'slowness' : 'first-failures';
+};
+
+/** Returns the control for a metric's failed verdict, or null if a control cannot show another cause. */
+export const planControl = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): Control | null => {
+  const symptom = findControlledSymptom(rollout, spec, metric);
+  if (symptom === null || !canRunControl(rollout, spec, symptom)) return null;
+  const canary = CONTROL_TESTS[symptom].measureCanary(rollout, spec, metric);
+  if (canary === null) return null;
+  const pods = Math.max(1, rollout.observation?.canary?.replicas ?? 1);
+  return {
+    symptom,
+    pods,
+    weight: rollout.traffic.desired.canary,
+    canary,
+    requestsPerSecond: measureRequestsPerSecond(metric.recentScrapes?.readings.canary ?? []),
+  };
+};

@@ -1,0 +1,16 @@
+import type { MetricState } from '../../../base/model/metric.ts';
+import { NO_PENDING_SHARE } from '../counting/metric-state.ts';
+import { finaliseOpenDispersionWindows } from '../service/overdispersion.ts';
+import { withoutRecentScrapes } from '../windows/comparing.ts';
+
+/** Makes a metric's provisional counts final, and drops what only the running job needs. */
+export const prepareMetricForSaving = (current: MetricState): MetricState => {
+  const { busiestPoints: _, ...metric } = withoutRecentScrapes(current);
+  const streams = metric.streams.map(({ overdispersion, ...stream }) =>
+    overdispersion === undefined
+      ? stream
+      : { ...stream, overdispersion: finaliseOpenDispersionWindows(overdispersion) },
+  );
+  const unsaved = { cursors: {}, restartFingerprints: {}, suspectedResets: [], pendingShare: NO_PENDING_SHARE };
+  return { ...metric, ...unsaved, streams };
+};

@@ -1,0 +1,68 @@
+// The requests that a verdict shows. They are plain counts of whole scrapes. The evidence has other figures, which are
+// prorated to align the versions in time, and err on the side of the version under test.
+
+import type { CountsByVersion, EvidenceStart, EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { RouteCounts } from '../../../base/model/readings.ts';
+import { toReportedCounts, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
+import { formatDuration, formatVersionName } from '../../../base/util/format.ts';
+import { getOtherVersion, type VersionRole } from '../../../base/util/units.ts';
+import { subtractUserCounts } from '../counting/user-counts.ts';
+import type { AnalysisContext } from './scored-metric.ts';
+
+/** Returns the analysed requests from a step on, or null if it is not known where that step began. */
+export const countRequestsSinceStep = (
+  { total, totalsBeforeStep }: EvidenceStream,
+  step: number,
+): CountsByVersion | null => {
+  const before = totalsBeforeStep.find((entry) => entry.step === step)?.total;
+  if (before === undefined) return null;
+  const subtract = (version: VersionRole): RequestCounts =>
+    toReportedCounts(subtractUserCounts(total[version], before[version]));
+  return { canary: subtract('canary'), stable: subtract('stable') };
+};
+
+/** Picks one kind of response, such as a route's failures, from each version's counts for the whole rollout. */
+export const selectCountedResponses = (
+  counts: MetricState['counts'],
+  select: (counts: RouteCounts) => RequestCounts,
+): CountsByVersion => ({ canary: select(counts?.canary ?? {}), stable: select(counts?.stable ?? {}) });
+
+/** Selects a test's requests from the step at which `start` began, or else all, with a phrase for that period. */
+export const selectShownCounts = (
+  stream: EvidenceStream,
+  start: EvidenceStart | null,
+  context: AnalysisContext,
+): { readonly counts: CountsByVersion; readonly periodText: string } => {
+  const { versionUnderTest, step = 0, fullLoadStep, analysis } = context;
+  const warmUpNote =
+    analysis.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(analysis.ignoreFirstMs)}` : '';
+  const [firstStart] = stream.evidence.starts;
+  const firstStep = Math.min(firstStart?.startStep ?? step, stream.totalsBeforeStep[0]?.step ?? step);
+  const sinceStep = start === null || start === firstStart ? firstStep : start.startStep;
+  const counts = countRequestsSinceStep(stream, sinceStep);
+  const total = toReportedCountsByVersion(stream.total);
+  if (counts === null) return { counts: total, periodText: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
+
+  let period = sinceStep === step ? '' : ` since step ${sinceStep + 1}`;
+  if (sinceStep > firstStep) period = ` since step ${sinceStep + 1}`;
+  if (versionUnderTest === 'stable') period = '';
+  if (sinceStep > firstStep && (versionUnderTest === 'stable' || sinceStep === fullLoadStep))
+    period = ` since ${formatVersionName(versionUnderTest)} took all traffic`;
+  const other = getOtherVersion(versionUnderTest);
+  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, periodText: `${period}${warmUpNote}` };
+  const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? total;
+  return {
+    counts: { ...counts, [other]: earlierCounts[other] },
+    periodText: `${period}${warmUpNote} (${other} measured earlier)`,
+  };
+};
+
+/** After a recheck or a late scrape, the step's counts and the evidence can cover different parts of a step. */
+export const describePartOfStep = (shown: CountsByVersion, stepCounts: MetricState['step'], step: number): string => {
+  const inStep = toReportedCountsByVersion(stepCounts);
+  const countSurplus = (version: VersionRole): number => Math.round(shown[version].requests - inStep[version].requests);
+  const surplus = countSurplus('canary') || (inStep.stable.requests > 0 ? countSurplus('stable') : 0);
+  if (surplus === 0) return '';
+  return surplus > 0 ? ` since step ${step + 1} began` : ' in the analysed part of the step';
+};

@@ -1,0 +1,72 @@
+// Decides whether a step, or a whole rollout at low traffic, had the `min-requests` that a verdict needs.
+
+import type { Evidence, UserCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import { formatCount, formatDuration, formatVersionName } from '../../../base/util/format.ts';
+import { buildVerdict } from './answer.ts';
+import type { AnalysisContext } from './scored-metric.ts';
+
+interface RequestCountInput {
+  readonly state: Pick<MetricState, 'step' | 'streams' | 'assumedScrapes'>;
+  readonly evidence: Evidence;
+  readonly hasLowTraffic?: boolean;
+}
+
+const formatProbesNote = ({ assumedProbes }: UserCounts): string =>
+  assumedProbes?.requests ? ', not counting possible probes' : '';
+
+/**
+ * Describes the shortage if a step has fewer than `min-requests` requests that could be compared with the other
+ * version. Returns null if it has enough.
+ */
+const describeMissingStepRequests = (
+  { state, evidence }: RequestCountInput,
+  { versionUnderTest, analysis, step }: AnalysisContext,
+): string | null => {
+  const { minRequests, ignoreFirstMs } = analysis;
+  const reference = formatVersionName(versionUnderTest === 'canary' ? 'stable' : 'canary');
+  const stepRequests = state.step[versionUnderTest].requests;
+  const describeShortage = (count: number): string =>
+    `${formatVersionName(versionUnderTest)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
+  if (stepRequests < minRequests)
+    return `${describeShortage(stepRequests)}${formatProbesNote(state.step[versionUnderTest])}`;
+  if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
+  const current =
+    step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.startStep === step);
+  const analysedRequests = current?.testedCounts.requests ?? 0;
+  if (analysedRequests >= minRequests) return null;
+  if (ignoreFirstMs > 0)
+    return `${describeShortage(analysedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
+  const countText = analysedRequests === 0 ? 'none' : `only ${formatCount(analysedRequests)}`;
+  return `${countText} of the ${formatCount(stepRequests)} requests that ${formatVersionName(versionUnderTest)} had in this step could be compared with ${reference} yet`;
+};
+
+const describeMissingRolloutRequests = (
+  { state, evidence }: RequestCountInput,
+  { analysis: { minRequests } }: AnalysisContext,
+): string | null => {
+  const { subject, reference } = evidence;
+  const users = state.streams[0]?.total.canary ?? subject;
+  // The evidence includes requests that may have been probes, which must not stand in for users.
+  const comparedRequests =
+    state.assumedScrapes === undefined ? subject.requests : Math.min(subject.requests, users.requests);
+  if (comparedRequests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
+    return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
+  if (comparedRequests < minRequests || reference.requests === 0)
+    return `only ${formatCount(comparedRequests)} canary requests could be compared with stable in the whole rollout${formatProbesNote(users)}, and the analysis needs ${formatCount(minRequests)}`;
+  return null;
+};
+
+/** Returns the verdict for a step without enough requests, or null if it has enough. */
+export const checkMinRequests = (input: RequestCountInput, step: AnalysisContext): MetricVerdict | null => {
+  const stepShortage = describeMissingStepRequests(input, step);
+  if (stepShortage === null) return null;
+  if (input.hasLowTraffic !== true) return buildVerdict('pending', stepShortage);
+  if (step.isLastStep) {
+    const rolloutShortage = describeMissingRolloutRequests(input, step);
+    return rolloutShortage === null ? null : buildVerdict('pending', rolloutShortage);
+  }
+  const stepRequests = formatCount(input.state.step.canary.requests);
+  const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(step.analysis.minRequests)}`;
+  return { kind: 'ignored', evidenceScore: null, explanation };
+};

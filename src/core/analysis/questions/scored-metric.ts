@@ -1,0 +1,118 @@
+// The types that the scoring of a metric and the wording of its verdict share.
+
+import type { EvidenceStart, EvidenceStream } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import type { Doubt, Symptom, SymptomLevel } from '../../../base/model/recheck.ts';
+import type { WarmUp } from '../../../base/model/warm-up.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
+import type { EvidenceSettings } from '../statistics/evidence.ts';
+import type { SignalEvidence } from './signal-evidence.ts';
+import type { SlowdownState } from './speed/slowdown.ts';
+
+/** What the latency of the newest pods means for a slowdown. */
+export interface NewPodAssessment {
+  /** True if a slowdown may only hold the weight for now. */
+  readonly mayWarmUp: boolean;
+  /** True if the pods were slow throughout, so that a slowdown counts at any evidence score. A control then checks it. */
+  readonly areSlow: boolean;
+  /** Set if the pods that followed a control are slow like the first ones. That is enough for a rollback. */
+  readonly repeatedSlowdown?: SymptomLevel;
+}
+
+/** The spec and state of one metric, as input to the analysis. */
+export interface MetricInput {
+  readonly spec: PlannedCounter;
+  readonly state: Pick<
+    MetricState,
+    'streams' | 'step' | 'counts' | 'failuresByPod' | 'latencyProfiles' | 'podHistory' | 'lacksLatencyBound'
+  >;
+  /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
+  readonly hasLowTraffic?: boolean;
+  /** The evidence of a preset's further signals. The remaining fields are unset in a forecast or a backtest. */
+  readonly signalEvidence?: readonly SignalEvidence[];
+  /** For each route that the canary repairs, the share of its requests that only stable fails. */
+  readonly repairedShares?: ReadonlyMap<string, number>;
+  readonly newPods?: NewPodAssessment;
+  readonly warmUp?: WarmUp;
+  readonly assessSymptom?: (symptom: Symptom) => SymptomAssessment;
+}
+
+/** One of a preset's further signals, with its weight in the metric's evidence score. */
+export interface ScoredSignal extends Pick<SignalEvidence, 'signal' | 'evidenceScore' | 'explanation'> {
+  readonly needsMoreTime: boolean;
+  readonly scoreWeight: number;
+  readonly rollbackScore: number;
+  readonly assessment: SymptomAssessment;
+}
+
+/** The settings and rollout position that all metrics of one poll share. */
+export interface AnalysisContext {
+  readonly analysis: PlannedAnalysis;
+  readonly versionUnderTest: VersionRole;
+  /** The number of steps in the plan, or in the return of traffic to stable. */
+  readonly stepCount: number;
+  /** The index of the current step. If unset, the step that was counted last is used. */
+  readonly step?: number;
+  /** The step index under which the canary is analysed with all traffic. Unset in a forecast or a backtest. */
+  readonly fullLoadStep?: number;
+  /** True if the weight has already been held for the maximum time while waiting for evidence. */
+  readonly hasReachedMaxHold: boolean;
+  /** True if the current step is the last one, in which `require-evidence` must be satisfied. */
+  readonly isLastStep: boolean;
+  /** The number of canary pods, used to distinguish one bad pod from a bad version. */
+  readonly canaryPods: number;
+}
+
+/**
+ * A metric with its evidence scores. `evidenceScore` decides whether the next step is delayed. `rollbackScore` decides
+ * a rollback, and also requires the minimum number of failures.
+ */
+export interface ScoredMetric extends MetricInput {
+  readonly calibration: Calibration;
+  /** The settings of the test with the strongest evidence. */
+  readonly evidenceSettings: EvidenceSettings;
+  readonly streams: readonly EvidenceStream[];
+  /**
+   * The test with the strongest evidence of a regression. A latency metric has one test for each bound, and
+   * `mostInformativeStream` is the one with the most data.
+   */
+  readonly strongestStream: EvidenceStream;
+  readonly mostInformativeStream: EvidenceStream;
+  readonly evidenceScore: number;
+  readonly rollbackScore: number;
+  /**
+   * The evidence score without the allowance for failure bursts of an assumed size. It is 0 unless the version under
+   * test fails a large share of its requests.
+   */
+  readonly unadjustedScore: number;
+  /** The step from which on the error rate is obviously higher, whatever the evidence score. Null if there is none. */
+  readonly obviousFailureStart: EvidenceStart | null;
+  /** Whether the error rate or the latency may have another cause than the new version. */
+  readonly assessment: SymptomAssessment;
+  readonly isMeanLatencyStrongest: boolean;
+  /** The further signal that contributes most to the score, or null if the error rate does. */
+  readonly strongestSignal: ScoredSignal | null;
+  /**
+   * The error or latency test in which both versions may be above the user's `ceiling`, or null if there is none. A
+   * breach that both versions share is no reason for a rollback.
+   */
+  readonly sharedCeilingStream: EvidenceStream | null;
+  /**
+   * The state of a latency slowdown. Null if the metric is not a latency, or if only its buckets are known, as in a
+   * backtest.
+   */
+  readonly slowdown: SlowdownState | null;
+}
+
+export type SymptomAssessment =
+  /** The evidence decides, without a recheck. */
+  | { readonly kind: 'certain' }
+  | { readonly kind: 'doubtful'; readonly doubt: Doubt }
+  /** The symptom continued in an earlier recheck, and has not grown since. */
+  | { readonly kind: 'explained' }
+  /** No scrape shows the service's current level yet, so the symptom can only hold the weight. */
+  | { readonly kind: 'unmeasured' }
+  /** The symptom is too small a part of the service's total for a recheck. A fault grows with the next weight. */
+  | { readonly kind: 'too-small' };

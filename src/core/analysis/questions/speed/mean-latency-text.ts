@@ -1,0 +1,70 @@
+// Chooses and formats the mean latencies that a verdict shows.
+
+import type { PlannedLatency } from '../../../../base/model/planned-metric.ts';
+import { formatCount, formatNumber, quoteRouteLabel } from '../../../../base/util/format.ts';
+import { sumBy } from '../../../../base/util/sums.ts';
+import { getMsPerHistogramUnit } from '../../counting/histograms.ts';
+import { RELEVANT_SLOWDOWN } from '../../statistics/tolerances.ts';
+import type { RouteLatency } from '../../windows/route-latencies.ts';
+import { computeAddedLatency, listRouteLatencies } from '../../windows/route-latencies.ts';
+import type { AnalysisContext, ScoredMetric } from '../scored-metric.ts';
+import { compareMeanLatency, MIN_SLOWDOWN_REQUESTS, type Slowdown } from './slowdown.ts';
+
+export const findMeanSlowdown = ({ slowdown }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null =>
+  slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
+
+const formatLatency = (spec: PlannedLatency, value: number): string => {
+  const ms = getMsPerHistogramUnit(spec);
+  return ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
+};
+
+/**
+ * Formats the means of the slow route, or else the recent means of all routes: " on `/cart`: canary 80 ms, stable 40
+ * ms".
+ */
+export const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
+  const { spec, state } = metric;
+  const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latencyProfiles?.decayedCounts ?? {});
+  if (spec.kind !== 'latency' || means === null) return ': not measured yet';
+  const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
+  const [canary, stable] =
+    versionUnderTest === 'canary' ? [means.testedMean, means.referenceMean] : [means.referenceMean, means.testedMean];
+  return `${where}: canary ${formatLatency(spec, canary)}, stable ${formatLatency(spec, stable)}`;
+};
+
+/** Returns a sentence to append to the rates of slow requests, if the mean is also higher. */
+export const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): string =>
+  metric.isMeanLatencyStrongest || findMeanSlowdown(metric) === null
+    ? ''
+    : `. Mean latency${formatMeanLatencies(metric, context)}`;
+
+const computeSlowdownFactor = ({ canaryMean, stableMean }: RouteLatency): number => canaryMean / stableMean;
+
+/** Returns the route that has slowed down far more than every other, if it also causes most of the added latency. */
+const findSlowRoute = (routes: readonly RouteLatency[]): RouteLatency | null => {
+  const [slowest, ...others] = routes.toSorted((a, b) => computeSlowdownFactor(b) - computeSlowdownFactor(a));
+  if (slowest === undefined || slowest.route === '' || others.length === 0) return null;
+  const minFactor = RELEVANT_SLOWDOWN.gross * Math.max(1, ...others.map(computeSlowdownFactor));
+  const addedByOthers = sumBy(others, (route) => computeAddedLatency(route));
+  return computeSlowdownFactor(slowest) >= minFactor && computeAddedLatency(slowest) > addedByOthers ? slowest : null;
+};
+
+/**
+ * Returns a sentence to append if the slowdown is on one route. It uses the counts of the whole rollout, because the
+ * pods after a control can fail the analysis before they have served that route often enough.
+ */
+export const describeSlowRoute = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
+  const { spec, state, repairedShares } = metric;
+  if (spec.kind !== 'latency' || versionUnderTest !== 'canary' || state.counts === undefined) return '';
+  // A route that the canary repairs is slower only because stable fails fast on it.
+  const routes = listRouteLatencies(state.counts, MIN_SLOWDOWN_REQUESTS);
+  const slowRoute = findSlowRoute(routes.filter(({ route }) => !repairedShares?.has(route)));
+  if (slowRoute === null) return '';
+  const { route, canaryRequests, canaryMean, stableMean } = slowRoute;
+  const canaryText = `${formatLatency(spec, canaryMean)} (${formatCount(canaryRequests)} requests)`;
+  return `. Mean latency on ${quoteRouteLabel(route)} in this rollout: canary ${canaryText}, stable ${formatLatency(spec, stableMean)}`;
+};
+
+/** Like `describeSlowRoute`, for a verdict whose mean latencies may already name a route. */
+export const describeUnnamedSlowRoute = (metric: ScoredMetric, context: AnalysisContext): string =>
+  findMeanSlowdown(metric)?.route ? '' : describeSlowRoute(metric, context);

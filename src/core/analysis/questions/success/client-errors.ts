@@ -1,0 +1,154 @@
+// Detects a version that returns 3xx, 4xx or a gRPC client error where stable succeeds. A bot that keeps its connection
+// to the canary looks the same, so a finding is rechecked before it causes a rollback.
+
+import { parseCountKey } from '../../../../base/model/count-keys.ts';
+import type { RequestCounts } from '../../../../base/model/evidence.ts';
+import type { MetricState, StepResponses } from '../../../../base/model/metric.ts';
+import {
+  addRouteCounts,
+  listCountedRoutes,
+  type RouteCounts,
+  sumMatchingCounts,
+} from '../../../../base/model/readings.ts';
+import type { Symptom } from '../../../../base/model/recheck.ts';
+import { getReportedRouteCounts } from '../../../../base/model/reported-counts.ts';
+import { isAbandonedStatus, isClientError, toStatusGroup } from '../../../../base/promql/statuses.ts';
+import { quoteRouteLabel } from '../../../../base/util/format.ts';
+import { sumBy } from '../../../../base/util/sums.ts';
+import {
+  CLIENT_ERRORS_KEY,
+  countAllRequests,
+  countSymptom,
+  countUnsuccessfulResponses,
+} from '../../counting/service-counts.ts';
+import type { EvidenceSettings } from '../../statistics/evidence.ts';
+import { buildSimpleSettings, scoreTotals } from '../../statistics/evidence.ts';
+import { hasFailureRatioRisen } from '../../statistics/poisson.ts';
+import { compareResponseCounts, type ResponseComparison } from '../../windows/responses.ts';
+import { selectCountedResponses } from '../counted-requests.ts';
+import type { SignalEvidence } from '../signal-evidence.ts';
+import { formatFailureRates } from '../verdict-text.ts';
+
+const MIN_CLIENT_ERRORS = 5;
+/** The canary may have this multiple of stable's client error rate. */
+const CLIENT_ERROR_TOLERANCE = 1.25;
+/** The evidence score that shows that the canary has more unsuccessful responses of all kinds together. */
+const MIN_ODDS_OF_LOST_SUCCESSES = 3;
+
+interface ClientErrorComparison extends ResponseComparison {
+  readonly symptom: Symptom;
+  /** The canary's client errors beyond those that it would have at stable's rate. */
+  readonly excess: number;
+}
+
+const listClientErrorStatuses = (counts: RouteCounts): readonly string[] =>
+  [...new Set(Object.keys(counts).map((key) => parseCountKey(key)[0]))].filter(isClientError);
+
+export const toShareOfRequests = (counts: RouteCounts, failures: number): RequestCounts => ({
+  requests: countAllRequests(counts),
+  failures,
+});
+
+/** Lists the tests: one for each route, one for each status, and one for all client errors together. */
+const listClientErrorSymptoms = (canary: RouteCounts, stable: RouteCounts, byRoute: boolean): readonly Symptom[] => {
+  const routes = byRoute ? listCountedRoutes(stable).filter((route) => route !== '') : [];
+  const statuses = new Set(listClientErrorStatuses(addRouteCounts([canary, stable])).map(toStatusGroup));
+  const signal = 'client-errors';
+  return [
+    ...routes.map((route): Symptom => ({ signal, countKind: CLIENT_ERRORS_KEY, route })),
+    ...[...statuses].map((countKind): Symptom => ({ signal, countKind, route: null })),
+    { signal, countKind: CLIENT_ERRORS_KEY, route: null },
+  ];
+};
+
+/** Compares a count as a share of all requests. */
+const compareShareOfRequests = (
+  steps: readonly StepResponses[],
+  count: (counts: RouteCounts) => number,
+  settings: EvidenceSettings,
+): ResponseComparison & { readonly excess: number } => {
+  const selectCounts = (counts: RouteCounts) => toShareOfRequests(counts, count(counts));
+  const excess = sumBy(
+    steps,
+    ({ canary, stable }) =>
+      count(canary) - (count(stable) * countAllRequests(canary)) / Math.max(1, countAllRequests(stable)),
+  );
+  return { ...compareResponseCounts(steps, selectCounts, settings), excess };
+};
+
+/**
+ * At a high weight, stable has few requests to compare with. If the steps already speak against the canary and stable's
+ * rate has not risen, stable's requests from all steps are the reference.
+ */
+const withEarlierSteps: typeof compareShareOfRequests = (steps, count, settings) => {
+  const comparison = compareShareOfRequests(steps, count, settings);
+  const sumStable = (part: readonly StepResponses[]): RequestCounts => {
+    const counts = addRouteCounts(part.map(({ stable }) => stable));
+    return { requests: countAllRequests(counts), failures: count(counts) };
+  };
+  const { evidenceScore, canary, stable } = comparison;
+  const hasStableChanged = [1, 2].some((last) =>
+    hasFailureRatioRisen(sumStable(steps.slice(-last)), sumStable(steps.slice(0, -last))),
+  );
+  if (evidenceScore < MIN_ODDS_OF_LOST_SUCCESSES || hasStableChanged) return comparison;
+  const totalsScore = scoreTotals(canary, stable, settings);
+  return { ...comparison, evidenceScore: Math.max(evidenceScore, totalsScore) };
+};
+
+/**
+ * True if the client errors took the place of successes. A 400 instead of a 500, or a 410 instead of a 404, costs no
+ * user a response.
+ */
+const hasLostSuccesses = (steps: readonly StepResponses[], { symptom, excess }: ClientErrorComparison): boolean => {
+  const count = (counts: RouteCounts): number => countUnsuccessfulResponses(counts, symptom.route);
+  const unsuccessful = compareShareOfRequests(steps, count, buildSimpleSettings(1));
+  return unsuccessful.evidenceScore >= MIN_ODDS_OF_LOST_SUCCESSES && unsuccessful.excess >= excess / 2;
+};
+
+const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string => {
+  const countStatus = (status: string): number =>
+    sumMatchingCounts(canary, (name, route) => name === status && (symptom.route ?? route) === route);
+  const statuses = listClientErrorStatuses(canary).filter((status) =>
+    [CLIENT_ERRORS_KEY, toStatusGroup(status)].includes(symptom.countKind),
+  );
+  return statuses.sort((a, b) => countStatus(b) - countStatus(a))[0] ?? '';
+};
+
+/** Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. */
+export const findClientErrorEvidence = (
+  metric: Pick<MetricState, 'responsesByStep' | 'counts' | 'assumedProbeCounts'>,
+  { dispersion, byRoute }: { readonly dispersion: number; readonly byRoute: boolean },
+): SignalEvidence | null => {
+  const { responsesByStep: steps = [] } = metric;
+  const canary = addRouteCounts(steps.map((step) => step.canary));
+  const symptoms = listClientErrorSymptoms(canary, addRouteCounts(steps.map((step) => step.stable)), byRoute);
+  const comparisons: ClientErrorComparison[] = [];
+  for (const symptom of symptoms) {
+    if (countSymptom(canary, symptom) < MIN_CLIENT_ERRORS) continue;
+    const count = (counts: RouteCounts): number => countSymptom(counts, symptom);
+    const settings = buildSimpleSettings(CLIENT_ERROR_TOLERANCE, dispersion);
+    const comparison = { ...withEarlierSteps(steps, count, settings), symptom };
+    if (comparison.evidenceScore > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
+  }
+  // The narrowest test that accounts for most of the excess is reported. Routes come first in the list.
+  const maxExcess = Math.max(...comparisons.map(({ excess }) => excess));
+  const finding = comparisons.find(({ excess }) => excess >= 0.75 * maxExcess);
+  if (finding === undefined) return null;
+  const { symptom } = finding;
+  const where = symptom.route === null ? '' : ` on ${quoteRouteLabel(symptom.route)}`;
+  const shown = selectCountedResponses(getReportedRouteCounts(metric), (each) =>
+    toShareOfRequests(each, countSymptom(each, symptom)),
+  );
+  const status = findMostFrequentStatus(canary, symptom);
+  // A gRPC server counts a call as `Canceled` when its client's deadline passes.
+  const state = isAbandonedStatus(status)
+    ? `the canary is slow${where} and misses its clients' deadline (${status})`
+    : `the canary returns ${status}${where} where stable succeeds`;
+  return {
+    signal: 'client-errors',
+    evidenceScore: sumBy(comparisons, ({ evidenceScore }) => evidenceScore) / symptoms.length,
+    failures: finding.canary.failures,
+    explanation: `${state}. Share of all requests: ${formatFailureRates(shown)}`,
+    symptom,
+  };
+};

@@ -1,0 +1,36 @@
+import type { RequestCounts } from '../../../../base/model/evidence.ts';
+import type { MetricState } from '../../../../base/model/metric.ts';
+import type { PlannedMetric } from '../../../../base/model/planned-metric.ts';
+import { computeFailureRatio } from '../../statistics/evidence.ts';
+import { buildVerdict } from '../answer.ts';
+import { formatFailureRates } from '../verdict-text.ts';
+
+/**
+ * An A/B test's cohort is analysed in batches of this many requests, so that an hour of successes cannot hide failures
+ * in the last minute. Even at a normal error rate of 20%, half of a batch fails by chance only twice in a million
+ * times.
+ */
+const REQUESTS_PER_BLOCK = 50;
+
+const areMostMatchedUsersFailing = (headerRouting: RequestCounts, others: RequestCounts): boolean =>
+  headerRouting.failures >= REQUESTS_PER_BLOCK / 2 &&
+  computeFailureRatio(headerRouting) >= 0.5 &&
+  computeFailureRatio(others) < computeFailureRatio(headerRouting) / 2;
+
+const NOT_ANALYSED_TEXT = 'not analysed, because a cohort is not a random sample of users';
+
+/**
+ * Analyses a metric while the canary serves an A/B test's cohort. A cohort behaves differently from other users
+ * whatever the version, so the metric fails only if most of the cohort's requests fail.
+ */
+export const analyseMatchStep = (spec: PlannedMetric | undefined, metric: MetricState): MetricState => {
+  const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
+  const ignored = { ...metric, verdict: buildVerdict('ignored', NOT_ANALYSED_TEXT) };
+  if (spec?.kind !== 'counted' || canary === null || stable === null) return ignored;
+  if (!areMostMatchedUsersFailing(canary, stable)) {
+    const streams = metric.streams.map((stream) => ({ ...stream, pending: { stable: null, canary: null } }));
+    return canary.requests < REQUESTS_PER_BLOCK ? ignored : { ...ignored, streams };
+  }
+  const explanation = `${formatFailureRates({ canary, stable })} in the latest requests. The canary fails for most of the cohort`;
+  return { ...metric, verdict: { kind: 'failed', evidenceScore: null, explanation } };
+};

@@ -1,0 +1,163 @@
+// Detects a canary that stops responding at full load. An app never counts a request that hangs, and a router counts it
+// only when the client gives up. Until then, the only sign is that responses are missing.
+
+import type { MetricState, StepTraffic } from '../../../base/model/metric.ts';
+import { areCountsComplete } from '../../../base/model/metric.ts';
+import { isDetectingHangs } from '../../../base/model/planned-metric.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { formatNumber, formatPodCount } from '../../../base/util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { MAX_SCRAPE_INTERVALS_APART } from '../counting/alignment.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
+import {
+  countUnscrapedCanaryPods,
+  getLastingScrapeFailureMs,
+  getNewestScrapeTime,
+  listLastCanaryScrapes,
+} from '../counting/failed-scrapes.ts';
+import {
+  computeObservedMs,
+  computeServiceRequestRate,
+  countAllRequests,
+  UNANSWERED,
+} from '../counting/service-counts.ts';
+import { computeScrapedPodShare, listFirstPodScrapeTimes } from '../counting/step-traffic.ts';
+import { canRecheckMetric } from '../experiments/doubt.ts';
+import { buildFailure, buildVerdict } from '../questions/answer.ts';
+import { type EventRate, scoreHigherRate, scorePoissonExcess, scorePoissonShortfall } from '../statistics/poisson.ts';
+import { findExplainingRecheck } from '../windows/rechecks.ts';
+import type { Check } from './check.ts';
+import { hasReachedMaxHold } from './check.ts';
+
+/** The first scrapes at full load are suspect if they have clearly less than this share of the expected responses. */
+const MIN_SHARE_OF_EXPECTED_RESPONSES = 0.9;
+const MIN_LOG_ODDS_TO_WAIT = Math.log(10);
+const MIN_LOG_ODDS_TO_RECHECK = Math.log(1000);
+
+interface LossLimits {
+  /** The stage waits until it is ruled out that the canary answers only this share of its requests. */
+  readonly answeredShareToRuleOut: number;
+  /** The last step may have had this multiple of the responses at full load, because traffic drifts. */
+  readonly maxDriftFactor: number;
+}
+
+/**
+ * The steps usually find small losses, so full load looks only for large ones, which saves many good releases a scrape.
+ * With sticky sessions, the steps move too few clients to show a loss, so the limits are tighter.
+ */
+const getLossLimits = ({ plan }: Rollout): LossLimits =>
+  hasStickySessions(plan.target)
+    ? { answeredShareToRuleOut: 0.5, maxDriftFactor: 1.2 }
+    : { answeredShareToRuleOut: 0.25, maxDriftFactor: 1.5 };
+
+const findLastStepTraffic = ({ stage, traffic }: Rollout, metric: MetricState): StepTraffic | undefined => {
+  const isFullLoad =
+    hasStageFlag(stage, 'isFullLoad') || (hasStageFlag(stage, 'holdsStep') && traffic.desired.canary === ALL_TRAFFIC);
+  return isFullLoad && areCountsComplete(metric) ? metric.traffic?.countsByStep.at(-1) : undefined;
+};
+
+/** Traffic drifts further during a long step at 100%, so after `scrapes` only a fall by `factor` is suspect. */
+const LATE_LOSS = { scrapes: 3, factor: 4 } as const;
+
+/**
+ * Compares the canary's responses in its scrapes since the start of full load with what the last step predicts. The
+ * result only decides how long the stage waits. It is `unclear` until a large loss is ruled out.
+ */
+export const assessFullLoad = (
+  rollout: Rollout,
+  metric: MetricState,
+  since: Ms,
+): 'missing' | 'unclear' | 'as-expected' => {
+  const lastStep = findLastStepTraffic(rollout, metric);
+  if (lastStep === undefined) return 'as-expected';
+  const weight = (rollout.plan.steps[lastStep.step]?.weight ?? ALL_TRAFFIC) / ALL_TRAFFIC;
+  const scrapes = metric.recentScrapes?.readings.canary ?? [];
+  const targets = new Set(scrapes.map(({ pod }) => pod)).size / computeScrapedPodShare(rollout, metric, 'canary');
+  // With `sticky`, the canary's share in the last step can differ from its weight, and it gets every client now.
+  const routedResponses =
+    rollout.plan.target.sticky === undefined ? lastStep.canary / weight : lastStep.canary + lastStep.stable;
+  let [responses, expectedInLastStep, expectedAtFullLoad] = [0, 0, 0];
+  for (const { from, to, requests } of scrapes.filter((scrape) => scrape.to > since)) {
+    responses += requests;
+    expectedInLastStep += (lastStep.canary / lastStep.ms / targets) * Math.max(0, since - from);
+    expectedAtFullLoad += (routedResponses / lastStep.ms / targets) * (to - Math.max(since, from));
+  }
+  const minResponses = MIN_SHARE_OF_EXPECTED_RESPONSES * (expectedInLastStep + expectedAtFullLoad);
+  if (scorePoissonShortfall(responses, minResponses) >= MIN_LOG_ODDS_TO_WAIT) return 'missing';
+  const responsesWithHangs = expectedInLastStep + expectedAtFullLoad * getLossLimits(rollout).answeredShareToRuleOut;
+  return scorePoissonExcess(responses, responsesWithHangs) >= MIN_LOG_ODDS_TO_WAIT ? 'as-expected' : 'unclear';
+};
+
+/** Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. */
+const findExpectedResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic): EventRate => {
+  const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
+  if (recheck?.baseline != null && recheck.startedAt >= (rollout.record.steps.at(-1)?.endedAt ?? 0))
+    return { events: countAllRequests(recheck.baseline.counts), exposure: recheck.baseline.ms };
+  return { events: lastStep.canary + lastStep.stable, exposure: lastStep.ms };
+};
+
+const countCanaryTargets = (rollout: Rollout, metric: MetricState): number => {
+  const namesPods = listFirstPodScrapeTimes(rollout, metric, 'canary').length > 0;
+  return (namesPods ? rollout.observation?.canary?.ready : listLastCanaryScrapes(rollout, metric).size) || 1;
+};
+
+/** True if the last scrape of a canary target has failed. The service's request rate would then come out too low. */
+const lacksCanaryScrapes = (rollout: Rollout, metric: MetricState): boolean => {
+  const since = getNewestScrapeTime(metric) - MAX_SCRAPE_INTERVALS_APART * rollout.plan.timings.counterIntervalMs;
+  const lastScrapes = [...listLastCanaryScrapes(rollout, metric).values()];
+  return lastScrapes.filter((at) => at >= since).length < countCanaryTargets(rollout, metric);
+};
+
+/** A target that is scraped late, or read from a lagging Prometheus replica, is not in the request rate yet. */
+const wasWholeCanaryScrapedSince = (rollout: Rollout, metric: MetricState, since: Ms): boolean => {
+  const scrapes = metric.recentScrapes?.readings.canary.filter(({ from }) => from >= since) ?? [];
+  return new Set(scrapes.map(({ pod }) => pod)).size >= countCanaryTargets(rollout, metric);
+};
+
+/** The canary is not promoted while the scrapes of this share of its pods fail. */
+const MAX_UNSCRAPED_POD_SHARE = 1 / 3;
+
+/** A pod that hangs at full load may stop serving its metrics too. That is missing data, which must not pass. */
+const checkCanaryIsScraped: Check = (rollout, spec, metric) => {
+  const minPods = Math.max(1, MAX_UNSCRAPED_POD_SHARE * (rollout.observation?.canary?.ready ?? 0));
+  const overdueMs = MAX_SCRAPE_INTERVALS_APART * rollout.plan.timings.counterIntervalMs;
+  const pods = countUnscrapedCanaryPods(rollout, metric, overdueMs);
+  if (pods < minPods || spec.onNoData === 'ignore') return null;
+  const explanation = `the scrapes of ${formatPodCount(pods)} of the canary fail at full load`;
+  if (countUnscrapedCanaryPods(rollout, metric, getLastingScrapeFailureMs(rollout)) >= minPods)
+    return buildFailure('not-scraped', explanation);
+  return hasReachedMaxHold(rollout) ? null : buildVerdict('held', explanation);
+};
+
+/**
+ * Asks for a recheck if whole scrapes at full load show far fewer responses than the last step. Otherwise returns null.
+ */
+export const checkResponsesAtFullLoad: Check = (rollout, spec, metric) => {
+  const { plan, stage } = rollout;
+  const lastStep = findLastStepTraffic(rollout, metric);
+  if (!lastStep || stage.verifiedAt === null || !isDetectingHangs(spec) || !canRecheckMetric(rollout, spec))
+    return null;
+  if (lacksCanaryScrapes(rollout, metric)) return checkCanaryIsScraped(rollout, spec, metric);
+  if (!wasWholeCanaryScrapedSince(rollout, metric, stage.verifiedAt)) return null;
+
+  const observedMs = computeObservedMs(metric, stage.verifiedAt, plan.timings.counterIntervalMs);
+  const rate = computeServiceRequestRate(metric, stage.verifiedAt);
+  const before = findExpectedResponses(rollout, metric, lastStep);
+  if (before.events === 0) return null;
+  const isLate =
+    getNewestScrapeTime(metric) - stage.verifiedAt >
+    LATE_LOSS.scrapes * Math.max(15_000, plan.timings.counterIntervalMs);
+  const maxDriftFactor =
+    isLate && !hasStageFlag(stage, 'isFullLoad') ? LATE_LOSS.factor : getLossLimits(rollout).maxDriftFactor;
+  const logOdds = scoreHigherRate(before, { events: rate * observedMs, exposure: observedMs }, maxDriftFactor);
+  const dispersion = getMetricCalibration(plan.analysis, metric.name).traffic?.dispersion ?? 1;
+  if (logOdds / dispersion < MIN_LOG_ODDS_TO_RECHECK) return null;
+
+  const healthyLevel = before.events / before.exposure;
+  // With a level of 0, any response at weight 0 would count as a recovery.
+  const degradedLevel = Math.max(rate, healthyLevel / 20);
+  const explanation = `the service answered ${formatNumber(1_000 * rate, 'requests/s')}, down from ${formatNumber(1_000 * healthyLevel, 'requests/s')}`;
+  return { ...buildFailure('unanswered', explanation), recheckCause: { ...UNANSWERED, degradedLevel, healthyLevel } };
+};

@@ -1,0 +1,48 @@
+// Collects everything that the verdict of a counter metric depends on.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { canAnswer, isFromPreset } from '../../../base/model/planned-metric.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
+import { isLowTrafficStep } from '../counting/low-traffic.ts';
+import { assessSymptom } from '../experiments/doubt.ts';
+import type { MetricInput } from '../questions/scored-metric.ts';
+import type { SignalEvidence } from '../questions/signal-evidence.ts';
+import { findClientErrorEvidence } from '../questions/success/client-errors.ts';
+import { findRouteErrorEvidence } from '../questions/success/route-errors.ts';
+import { getCurrentDispersion } from '../service/dispersion-learning.ts';
+import { measureRepairedShares } from '../windows/repairs.ts';
+import { getKnownWarmUp } from '../windows/warm-up.ts';
+import { assessNewPods } from './new-pods.ts';
+import { isOutcounted } from './other-sources.ts';
+import { findUnansweredEvidence } from './unanswered.ts';
+
+const listSignalEvidence = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): readonly SignalEvidence[] => {
+  if (spec.kind !== 'counted' || !isFromPreset(spec) || metric.versionUnderTest !== 'canary') return [];
+  const { total } = metric;
+  const dispersion = getCurrentDispersion(rollout, metric);
+  const byRoute = isPresetCheckEnabled(spec.signals, 'per-route');
+  const isBelowFloor = spec.floor !== null && total.canary.failures <= spec.floor * total.canary.requests;
+  const evidence: (SignalEvidence | null)[] = [];
+  if (byRoute && !isBelowFloor) evidence.push(findRouteErrorEvidence(metric, dispersion));
+  if (isPresetCheckEnabled(spec.signals, 'client-errors'))
+    evidence.push(findClientErrorEvidence(metric, { dispersion, byRoute }));
+  if (canAnswer(spec, 'share') && !isOutcounted(rollout, spec, metric))
+    evidence.push(findUnansweredEvidence(rollout, metric));
+  return evidence.filter((signal) => signal !== null);
+};
+
+export const buildMetricInput = (rollout: Rollout, spec: PlannedCounter, state: MetricState): MetricInput => {
+  const repairedShares = spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map();
+  return {
+    spec,
+    state,
+    hasLowTraffic: isLowTrafficStep(rollout, state),
+    signalEvidence: listSignalEvidence(rollout, spec, state),
+    repairedShares,
+    warmUp: getKnownWarmUp(rollout),
+    ...(spec.kind === 'latency' && { newPods: assessNewPods(rollout, spec, state, repairedShares.size > 0) }),
+    assessSymptom: (symptom) => assessSymptom(rollout, state, symptom),
+  };
+};

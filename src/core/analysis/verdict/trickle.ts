@@ -1,0 +1,125 @@
+// Decides whether the canary answers its trickle of requests. A few requests to a cold pod can only show that a version
+// is broken. Any smaller fault is left to the first weight, at which a pod's first requests count for little.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { isDetectingHangs, isFromPreset } from '../../../base/model/planned-metric.ts';
+import { isMetricInUse } from '../../../base/model/query-value.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { formatCount, formatDuration } from '../../../base/util/format.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { mayCanaryHaveWorkers } from '../counting/quality.ts';
+import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES, sumSuccesses } from '../counting/trickle-successes.ts';
+import { STALLED_LATENCY_FACTOR } from '../experiments/control-harm.ts';
+import { canRunControl } from '../experiments/plan-control.ts';
+import { buildFailure } from '../questions/answer.ts';
+import { scorePoissonShortfall } from '../statistics/poisson.ts';
+import { listPodHistories } from '../windows/pod-history.ts';
+import { computeRelativeLatency } from '../windows/pod-trend.ts';
+import type { Check } from './check.ts';
+import { isOutcounted } from './other-sources.ts';
+
+/** The canary looks broken below this share of stable's success rate. It is rolled back from `failures` failures on. */
+export const BROKEN_CANARY = { successShare: 0.75, failures: 5 } as const;
+/**
+ * The canary is silent with at most `successes` for users in `ms`, if `logOdds` rules out chance. A router may need
+ * seconds to apply a confirmed weight.
+ */
+const SILENCE = { successes: 2, ms: 30_000, logOdds: Math.log(1_000) } as const;
+/** One of four workers may serve the whole trickle. This many scrapes miss it in 1% of releases. */
+const SCRAPES_TO_REACH_EACH_WORKER = 16;
+
+/** A trickle that has shown nothing clear after this time gives way to the first weight. */
+const MAX_TRICKLE_MS: Ms = 90_000;
+
+/** `isProven` is false while the failures may be only those of a pod's first requests. */
+const assessBrokenCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState) => {
+  const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
+  const [own, usual] = [sumSuccesses(spec, canary), sumSuccesses(spec, stable)];
+  if (spec.kind === 'latency') {
+    const isStalled = computeRelativeLatency(listPodHistories(metric).flat()) >= STALLED_LATENCY_FACTOR;
+    return { looksBroken: isStalled, isProven: isStalled && own.requests > 2 * FIRST_REQUESTS };
+  }
+  const usualShare = usual.requests === 0 ? 1 : usual.successes / usual.requests;
+  const looksBroken = own.successes < BROKEN_CANARY.successShare * usualShare * own.requests;
+  // Only a preset analyses a pod's first scrape, without which a control may not show its first failures.
+  const hasControl = isFromPreset(spec) && canRunControl(rollout, spec, 'first-failures');
+  const minFailures = hasControl ? BROKEN_CANARY.failures : FIRST_REQUESTS + 1;
+  return { looksBroken, isProven: looksBroken && own.requests - own.successes >= minFailures };
+};
+
+/** A thin trickle may need all its time although no data is missing, so a short `no-data-timeout` must not end it. */
+export const getTrickleDeadlineMs = ({ timings }: Plan): Ms =>
+  Math.max(timings.noDataTimeoutMs, MAX_TRICKLE_MS + 2 * timings.counterIntervalMs);
+
+/** True while the canary's scrapes may have reached only workers that the router sends no request. */
+const mayScrapesMissWorker = ({ plan }: Rollout, spec: PlannedCounter, metric: MetricState, scrapedMs: Ms): boolean => {
+  const { counterIntervalMs, noDataTimeoutMs } = plan.timings;
+  // The silence must count before the stage's deadline.
+  const maxMs = Math.min(SCRAPES_TO_REACH_EACH_WORKER * counterIntervalMs, noDataTimeoutMs - 2 * counterIntervalMs);
+  return (spec.source === 'app' || spec.source === 'pods') && scrapedMs < maxMs && mayCanaryHaveWorkers(metric);
+};
+
+/** An added source never runs into the trickle's deadline, and is not awaited once its scrapes have stopped. */
+const hasAddedSourceHadItsTime = ({ plan, stage }: Rollout, metric: MetricState, scrapedMs: Ms, now: Ms): boolean => {
+  const { counterIntervalMs } = plan.timings;
+  const elapsedMs = now - stage.since;
+  const hasStopped = metric.noDataSince !== null && elapsedMs - scrapedMs >= 2 * counterIntervalMs;
+  return hasStopped || elapsedMs >= getTrickleDeadlineMs(plan) - counterIntervalMs;
+};
+
+/** True once a scrape has shown that the canary answers, or that a longer trickle would show nothing. */
+export const isTrickleOver = (rollout: Rollout, now: Ms): boolean => {
+  let [isAnswered, looksBroken] = [false, false];
+  for (const spec of rollout.plan.metrics) {
+    const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
+    if (spec.kind === 'measured' || spec.dryRun || metric === undefined) continue;
+    if (isMetricInUse(rollout, spec.name)) looksBroken ||= assessBrokenCanary(rollout, spec, metric).looksBroken;
+    if (spec.name !== rollout.plan.trickle?.metric) continue;
+    const { successes, scrapedMs, hasSeries } = countTrickleSuccesses(rollout, spec, metric, rollout.stage.since);
+    if (spec.origin === 'added' && hasAddedSourceHadItsTime(rollout, metric, scrapedMs, now)) return true;
+    const isInDoubt =
+      !hasSeries || (successes <= SILENCE.successes && mayScrapesMissWorker(rollout, spec, metric, scrapedMs));
+    const mayProveSilence =
+      isInDoubt && metric.quality.stable === 'complete' && canRunControl(rollout, spec, 'silence');
+    if (scrapedMs >= MAX_TRICKLE_MS && !mayProveSilence) return true;
+    isAnswered = successes >= MIN_TRICKLE_SUCCESSES;
+  }
+  return isAnswered && !looksBroken;
+};
+
+/** True while a metric has only the trickle's requests, and they do not prove that the canary is broken. */
+export const isAwaitingFirstWeight = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
+  const { trickle, endedAt } = rollout.record.steps[0] ?? {};
+  if (trickle === undefined || endedAt !== null) return false;
+  const isScraped = (metric.scrapedUntil ?? 0) >= (trickle.endedAt ?? Infinity) + rollout.plan.timings.finalHoldMs;
+  return !isScraped && !assessBrokenCanary(rollout, spec, metric).isProven;
+};
+
+/**
+ * Returns the verdict on a canary without successes in its trickle, or null. Most requests may bypass the route, so the
+ * finding needs a control.
+ */
+export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
+  const { plan, stage } = rollout;
+  const isWatched = stage.name === 'trickle' && spec.name === plan.trickle?.metric && isDetectingHangs(spec);
+  if (!isWatched || isOutcounted(rollout, spec, metric)) return null;
+  if (!canRunControl(rollout, spec, 'silence')) return null;
+  const counts = countTrickleSuccesses(rollout, spec, metric, stage.since);
+  const { successes, failures, withProbes, requests, expected, scrapedMs, hasSeries } = counts;
+  // Prometheus may not have found the pod yet, and a pod's first scrape may only give its starting values.
+  const minMs = SILENCE.ms + (hasSeries ? 0 : 2 * plan.timings.counterIntervalMs);
+  if (scrapedMs < minMs || successes > SILENCE.successes) return null;
+  // A canary that fails all its requests is not silent, and the error rate decides.
+  if (scorePoissonShortfall(withProbes + failures, expected) < SILENCE.logOdds) return null;
+  if (requests - withProbes >= expected / 4)
+    return buildFailure('client-errors', `hardly any of the canary's ${formatCount(requests)} requests succeeded`);
+  // If worker processes share a metrics port, every scrape may have missed the one that served the trickle.
+  // A drop on the canary alone only delays the verdict, because a hang can make its process restart.
+  if (metric.quality.stable !== 'complete' || mayScrapesMissWorker(rollout, spec, metric, scrapedMs)) return null;
+  const period = `${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
+  const causes = hasSeries ? 'or fail before it counts a request' : 'or its metrics may have been renamed';
+  return buildFailure('no-users', `the canary served no user requests for ${period}. It may hang, ${causes}`);
+};

@@ -1,0 +1,150 @@
+// Catches a broken canary whose errors the metric's `failures` selector misses. That selector may name a metric that is
+// not exported, or leave out a status. The 5xx responses among the `requests` series still reveal those errors.
+
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, UncountedErrors } from '../../../base/model/metric.ts';
+import { findPlaceholders } from '../../../base/model/placeholders.ts';
+import type { PlannedErrors, PlannedMetric } from '../../../base/model/planned-metric.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
+import { listExpressionSelectors, parsePromql, type SelectorExpression } from '../../../base/promql/expression.ts';
+import { classifyStatusMatcher, isServerError } from '../../../base/promql/statuses.ts';
+import { sumBy } from '../../../base/util/sums.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
+import { getVersionUnderTest, type SampleLookup } from '../counting/metric-state.ts';
+import { getLastPointTime, listRequestSeries } from '../counting/new-series.ts';
+import { formatEvidenceScore, formatFailureRates } from '../questions/verdict-text.ts';
+import { buildSimpleSettings, sanitiseCounts, scoreTotals } from '../statistics/evidence.ts';
+import type { Check } from './check.ts';
+import { hasReachedMaxHold } from './check.ts';
+
+/**
+ * For 5xx responses that `failures` does not count, the canary may have up to twice stable's rate. This margin keeps
+ * the extra test from adding many false rollbacks.
+ */
+const UNCOUNTED_ERROR_TOLERANCE = 2;
+/** This test guards against a wrong selector. It is not part of the evidence score, and so needs more evidence. */
+const THRESHOLD_FACTOR = 3;
+
+/** True if a metric already checks 5xx responses itself. */
+const checksServerErrorStatuses = (spec: PlannedMetric): boolean => {
+  if (spec.dryRun || spec.kind === 'latency') return false;
+  if (spec.origin === 'preset') return true;
+  if (spec.origin === 'added') return false;
+  const selectors = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.failures : spec.query));
+  const kinds = selectors.flatMap(({ matchers }) => matchers.map(classifyStatusMatcher));
+  return kinds.some((kind) => kind === 'failures' || (spec.kind === 'measured' && kind !== null));
+};
+
+const parseFirstSelector = (text: string): SelectorExpression | undefined =>
+  listExpressionSelectors(parsePromql(text))[0];
+
+/** Adds the 5xx responses of this poll that `failures` did not count. */
+export const trackUncountedServerErrors = (
+  rollout: Rollout,
+  metric: MetricState,
+  spec: PlannedMetric,
+  getSample: SampleLookup,
+): MetricState => {
+  const { firstTrafficAt } = rollout.traffic;
+  if (spec.kind !== 'counted' || spec.origin !== 'counters' || spec.source === 'vendor') return metric;
+  if (firstTrafficAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
+  const since = firstTrafficAt + rollout.plan.analysis.ignoreFirstMs;
+  const isExcluded = buildExcludedFailureSeriesFilter(spec, getSample);
+  const none = { errors: 0, countedFailures: 0, until: since };
+  const updateVersion = (version: VersionRole): UncountedErrors =>
+    addUncountedErrors(metric.uncountedErrors?.[version] ?? none, getSample(version), isExcluded);
+  const uncountedErrors = { canary: updateVersion('canary'), stable: updateVersion('stable') };
+  const hasNoErrors = uncountedErrors.canary.errors + uncountedErrors.stable.errors === 0;
+  if (hasNoErrors) return metric;
+  const isCovered = rollout.plan.metrics.some((other) => other.name !== spec.name && checksServerErrorStatuses(other));
+  return isCovered ? metric : { ...metric, uncountedErrors };
+};
+
+type SeriesFilter = (series: Series) => boolean;
+
+const isServerErrorSeries = ({ id }: Series): boolean =>
+  [...parseSeriesLabels(id)].some((label) => isServerError(...label));
+
+/**
+ * Adds one version's 5xx responses that the `failures` selector did not count. `isExcluded` is null if `failures` uses
+ * a different metric than `requests`. Their series cannot be matched then, so only their sums are compared.
+ */
+const addUncountedErrors = (
+  before: UncountedErrors,
+  sample: Sample | undefined,
+  isExcluded: SeriesFilter | null,
+): UncountedErrors => {
+  if (sample?.kind !== 'counters') return before;
+  const countedIds = new Set(sample.failures.map(({ id }) => id));
+  const errors = sample.requests.filter(isServerErrorSeries);
+  const uncountedSeries =
+    isExcluded === null ? errors : errors.filter((series) => !countedIds.has(series.id) && !isExcluded(series));
+  const podStarts = findFirstScrapeByPod(sample.requests);
+  const sumIncreases = (seriesList: readonly Series[]): number =>
+    sumBy(seriesList, (series) => computeIncreaseSince(series, before.until, podStarts.get(series.pod)));
+  return {
+    errors: before.errors + sumIncreases(uncountedSeries),
+    countedFailures: before.countedFailures + (isExcluded === null ? sumIncreases(sample.failures) : 0),
+    until: Math.max(before.until, getLastPointTime(sample.requests)),
+  };
+};
+
+/**
+ * Returns a predicate for the series that the `failures` selector excludes on purpose, such as with `code!="503"` or
+ * `route="/pay"`. An `=` or `=~` matcher that no series satisfies is ignored, because it may be a typo. Returns null if
+ * `failures` and `requests` use different metrics.
+ */
+const buildExcludedFailureSeriesFilter = (spec: PlannedErrors, getSample: SampleLookup): SeriesFilter | null => {
+  const [requests, failures] = [parseFirstSelector(spec.requests), parseFirstSelector(spec.failures)];
+  if (failures === undefined || failures.metric !== requests?.metric) return null;
+  const requestSeries = [getSample('canary'), getSample('stable')].flatMap(listRequestSeries);
+  const isAboutStatus = failures.matchers.some((matcher) => classifyStatusMatcher(matcher) === 'failures');
+  const deliberateMatchers = failures.matchers.filter((matcher) => {
+    const { label, operator, value, matches } = matcher;
+    if (findPlaceholders(value).length > 0) return false;
+    if (operator.startsWith('!')) return true;
+    if (!isAboutStatus || classifyStatusMatcher(matcher) !== null) return false;
+    return requestSeries.some(({ id }) => matches(parseSeriesLabels(id).get(label) ?? ''));
+  });
+  return ({ id }) => deliberateMatchers.some(({ label, matches }) => !matches(parseSeriesLabels(id).get(label) ?? ''));
+};
+
+/** Returns the time of each pod's first point. */
+const findFirstScrapeByPod = (seriesList: readonly Series[]): ReadonlyMap<string | null, Ms> => {
+  const podStarts = new Map<string | null, Ms>();
+  for (const { pod, points } of seriesList)
+    podStarts.set(pod, Math.min(podStarts.get(pod) ?? Infinity, points[0]?.[0] ?? Infinity));
+  return podStarts;
+};
+
+/**
+ * Returns a counter's increase after `since`. A series that appears after its pod's first scrape is counted from 0. The
+ * increase is measured up to the series' highest value, so that a rise after a drop is not counted twice.
+ */
+const computeIncreaseSince = ({ points }: Series, since: Ms, podStartedAt: Ms | undefined): number => {
+  const [firstAt = 0, first = 0] = points[0] ?? [];
+  const isNew = firstAt > since && firstAt > (podStartedAt ?? firstAt);
+  const base = isNew ? 0 : (points.findLast(([at]) => at <= since)?.[1] ?? first);
+  return points.reduce((highest, [at, value]) => (at > since ? Math.max(highest, value) : highest), base) - base;
+};
+
+/** Compares the versions' 5xx responses that `failures` does not count. */
+export const checkUncountedErrors: Check = (rollout, spec, { uncountedErrors, total }) => {
+  if (uncountedErrors === undefined) return null;
+  const countErrors = (version: VersionRole): RequestCounts => {
+    const { errors, countedFailures } = uncountedErrors[version];
+    return sanitiseCounts({ requests: total[version].requests, failures: errors - countedFailures });
+  };
+  const [canary, stable] = [countErrors('canary'), countErrors('stable')];
+  const { analysis } = rollout.plan;
+  if (canary.failures < analysis.minFailures || canary.failures <= (spec.floor ?? 0) * canary.requests) return null;
+  const { dispersion } = getMetricCalibration(analysis, spec.name);
+  const evidenceScore = scoreTotals(canary, stable, buildSimpleSettings(UNCOUNTED_ERROR_TOLERANCE, dispersion));
+  const threshold = THRESHOLD_FACTOR * analysis.rollbackOdds;
+  const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
+  if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
+  const isSuspect = evidenceScore >= analysis.holdOdds && !hasReachedMaxHold(rollout);
+  return isSuspect ? { kind: 'held', evidenceScore, explanation } : null;
+};

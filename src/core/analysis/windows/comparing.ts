@@ -1,0 +1,275 @@
+// Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
+
+import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type { MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
+import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
+import { mayUsersHaveBeenSubtracted, withAssumedProbesAsUsers } from '../counting/assumed-probes.ts';
+import { compareWithStableBaseline, isVersionWithoutUsers } from '../counting/baseline.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
+import { sumScrapedCounts } from '../counting/counting.ts';
+import { getVersionUnderTest } from '../counting/metric-state.ts';
+import { emptyQueryWindow } from '../counting/sliding-window.ts';
+import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
+import { getRecurringIncidentMs } from '../service/recurring-incidents.ts';
+import {
+  addRequestCounts,
+  computeFailureRatioUpperLimit,
+  NO_EVIDENCE,
+  updateEvidence,
+  ZERO_COUNTS,
+} from '../statistics/evidence.ts';
+import { buildEvidenceSettings } from './evidence-settings.ts';
+import { updateLatencyProfiles } from './latency-profiles.ts';
+import { trackPodAges, updatePodHistory } from './pod-history.ts';
+import { measureNewPods } from './pod-trend.ts';
+import { getRecheckDurationMs } from './rechecks.ts';
+import { addStepResponses } from './responses.ts';
+import { recordSickPod } from './sick-pod.ts';
+import { allowForWarmUp, getKnownWarmUp } from './warm-up.ts';
+
+const NO_RECENT_READINGS: RecentReadings = {
+  readings: { stable: [], canary: [] },
+  openReadings: [],
+  uncoveredReadings: [],
+  settled: null,
+};
+
+/**
+ * Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. A recheck
+ * needs all of its scrapes.
+ */
+const getScrapeRetentionMs = ({ plan, stage, analysis }: Rollout): Ms =>
+  Math.max(
+    45_000,
+    4 * plan.timings.counterIntervalMs + 2 * getRecurringIncidentMs(plan),
+    hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan, analysis.rechecks?.at(-1)?.doubt) : 0,
+  );
+
+/**
+ * Returns the metric state without its provisional evidence, which was computed before all pods of the other version
+ * had been scraped.
+ */
+export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
+  metric.recentScrapes?.settled == null
+    ? metric
+    : { ...metric, ...metric.recentScrapes.settled, recentScrapes: { ...metric.recentScrapes, settled: null } };
+
+/**
+ * Prepares a metric's state for saving, by dropping the recent scrapes that are kept for time alignment. Evidence from
+ * incomplete scrapes becomes final. Counts that still wait for a scrape of the other version are saved as pending, and
+ * compared with that version's next requests.
+ */
+export const withoutRecentScrapes = (current: MetricState): MetricState => {
+  const { recentScrapes, shareMeasurement: _share, podHistory: _history, ...metric } = current;
+  const { uncoveredReadings = [] } = recentScrapes ?? {};
+  const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
+    addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(uncoveredReadings, index));
+  return uncoveredReadings.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
+};
+
+/** Forgets the ages and the recent scrapes of the canary's pods, because other pods take their place. */
+export const withReplacedPods = (metric: MetricState): MetricState => {
+  const readings = { stable: metric.recentScrapes?.readings.stable ?? [], canary: [] };
+  return { ...metric, podAges: undefined, podHistory: undefined, recentScrapes: { ...NO_RECENT_READINGS, readings } };
+};
+
+/** Forgets the failures of a trickle that has passed. Among so few requests, a pod's first ones would weigh too much. */
+export const withoutTrickleFailures = (metric: MetricState): MetricState => {
+  const streams = metric.streams.map((stream) => ({ ...stream, evidence: NO_EVIDENCE }));
+  const recentScrapes = metric.recentScrapes && { ...NO_RECENT_READINGS, readings: metric.recentScrapes.readings };
+  const queryWindow = metric.queryWindow && emptyQueryWindow(metric.queryWindow);
+  return { ...metric, streams, recentScrapes, queryWindow, responsesByStep: undefined };
+};
+
+export interface ScrapedReadings {
+  /** The counts of each scrape interval that qualifies for analysis. */
+  readonly readings: readonly ScrapeReading[];
+  readonly targetCount: number;
+}
+
+/**
+ * Compares both versions' counts from one poll, and adds them to the evidence. The caller must first remove the
+ * previous poll's provisional evidence from `metric`, with `withoutProvisionalEvidence`.
+ */
+export const compareCanaryAndStableScrapes = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  scraped: Readonly<Record<VersionRole, ScrapedReadings>>,
+  now: Ms,
+): MetricState => {
+  const subject = getVersionUnderTest(rollout);
+  const before = metric.recentScrapes ?? NO_RECENT_READINGS;
+  const mergeReadings = (version: VersionRole): readonly ScrapeReading[] =>
+    [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
+  const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
+  const isInDoubt = spec.signals?.areProbesAssumed && mayUsersHaveBeenSubtracted(rollout, spec.name);
+  const toComparedReading = (reading: ScrapeReading): ScrapeReading =>
+    isInDoubt ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
+  const newReadings = scraped[subject].readings.map(toComparedReading);
+  const { podAges, agedReadings } = trackPodAges(rollout, metric, newReadings, now);
+  const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
+  const sickPod = subject === 'canary' ? withSickPod.sickPod : undefined;
+  const allReferenceReadings = readings[getOtherVersion(subject)];
+  const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name).map(toComparedReading);
+  const podHistory = updatePodHistory(spec, withSickPod, agedReadings, referenceReadings);
+  const subjectReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
+  const stepIndex = getEvidenceStepIndex(rollout, subject);
+  const open = [...before.openReadings, ...subjectReadings.map((reading) => ({ ...reading, stepIndex }))];
+  const state = { ...withSickPod, podAges, podHistory };
+  const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
+  if (isWithdrawingCanary(rollout) || isCountingMatchStep(rollout) || isOneSided) {
+    const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings.map(toComparedReading));
+    const recentScrapes = dropExpiredScrapes(rollout, { ...NO_RECENT_READINGS, readings });
+    return { ...addScrapePairsToEvidence(rollout, spec, state, pairs), recentScrapes };
+  }
+
+  const sickPods = Number(referenceReadings.length < allReferenceReadings.length);
+  const { settledPairs, provisionalPairs, ...unsettled } = alignCanaryAndStableScrapes(open, {
+    testedReadings: readings[subject],
+    referenceReadings,
+    referenceTargetCount: scraped[getOtherVersion(subject)].targetCount - sickPods,
+    scrapeMs: spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs,
+  });
+  const settled = addScrapePairsToEvidence(rollout, spec, state, settledPairs);
+  const { streams, responsesByStep, latencyProfiles } = settled;
+  const settledState = provisionalPairs.length === 0 ? null : { streams, responsesByStep, latencyProfiles };
+  const recentScrapes = dropExpiredScrapes(rollout, { ...unsettled, readings, settled: settledState });
+  return { ...addScrapePairsToEvidence(rollout, spec, settled, provisionalPairs), recentScrapes };
+};
+
+/**
+ * Lists both versions' scraped counts without aligning them in time. Used for an A/B test's cohort, during a rollback,
+ * and when one version is planned to get no traffic.
+ */
+const toUnalignedScrapeCounts = (open: readonly OpenReading[], reference: readonly ScrapeReading[]): ReadingPair[] => {
+  const unpaired = { reference: null, totalReferenceRequests: 0 };
+  const noSubject = { stepIndex: open.at(-1)?.stepIndex ?? 0, subject: { requests: 0, failures: [], counts: {} } };
+  return [
+    ...reference.map((reading) => ({ ...unpaired, ...noSubject, to: reading.to, reference: reading })),
+    ...open.map((reading) => ({ ...unpaired, stepIndex: reading.stepIndex, to: reading.to, subject: reading })),
+  ];
+};
+
+const dropExpiredScrapes = (rollout: Rollout, recent: RecentReadings): RecentReadings => {
+  const { readings, openReadings } = recent;
+  const newest = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
+  const oldest = openReadings.reduce((at, { from }) => Math.min(at, from), newest - getScrapeRetentionMs(rollout));
+  const isKept = ({ to }: ScrapeReading): boolean => to >= oldest;
+  return { ...recent, readings: { stable: readings.stable.filter(isKept), canary: readings.canary.filter(isKept) } };
+};
+
+const addScrapePairsToEvidence = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  pairs: readonly ReadingPair[],
+): MetricState => {
+  // A recheck measures the whole service, and does not compare the versions.
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return metric;
+  const subject = getVersionUnderTest(rollout);
+  const other = getOtherVersion(subject);
+  const isAnalysed = !isWithdrawingCanary(rollout) && !isCountingMatchStep(rollout);
+  const streams = metric.streams.map((before, index) => {
+    let stream = before;
+    for (const { subject: own, reference, stepIndex } of pairs) {
+      if (own.failures.length > 0) stream = addPendingCounts(stream, subject, sumScrapedCounts([own], index));
+      if (reference) stream = addPendingCounts(stream, other, sumScrapedCounts([reference], index));
+      if (isAnalysed) stream = addPendingCountsToEvidence(rollout, spec, stream, stepIndex);
+    }
+    return stream;
+  });
+  if (!isAnalysed) return { ...metric, streams };
+  if (spec.kind === 'latency') {
+    const history = metric.counts?.[getOtherVersion(subject)] ?? {};
+    const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, history);
+    // Pods that are getting faster will not stay as slow as they have been.
+    const isImproving = measureNewPods(metric)?.trend === 'improving';
+    return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
+  }
+  if (spec.signals === undefined || subject === 'stable') return { ...metric, streams };
+  return { ...metric, streams, responsesByStep: addStepResponses(rollout, metric.responsesByStep ?? [], pairs) };
+};
+
+const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: RequestCounts): EvidenceStream => ({
+  ...stream,
+  pending: { ...stream.pending, [version]: addRequestCounts(stream.pending[version] ?? ZERO_COUNTS, counts) },
+});
+
+/** After the promotion, traffic returns to stable in two analysed steps. */
+const RETURN_STEPS = 2;
+
+/**
+ * Adds the pending request and failure counts to the evidence. This waits until the other version has had a request,
+ * unless the plan sends it no traffic.
+ */
+const addPendingCountsToEvidence = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  stream: EvidenceStream,
+  step: number,
+): EvidenceStream => {
+  const subject = getVersionUnderTest(rollout);
+  const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[getOtherVersion(subject)]];
+  const plannedCalibration = getMetricCalibration(rollout.plan.analysis, spec.name);
+  const isWithoutReference = isOtherVersionWithoutTraffic(rollout, subject);
+  if (subjectCounts === null || !(isWithoutReference || referenceCounts?.requests)) return stream;
+  const rescaledStream = applyLatestDispersionEstimate(stream, plannedCalibration);
+  const calibration = withLearnedDispersion(plannedCalibration, rescaledStream);
+  const referenceUpperLimit = isWithoutReference
+    ? computeFailureRatioUpperLimit(stream.total[getOtherVersion(subject)], calibration.dispersion)
+    : null;
+  const tick = { step, subject: subjectCounts, reference: referenceCounts ?? ZERO_COUNTS, referenceUpperLimit };
+  const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.latencyBound);
+  const evidence = isVersionWithoutUsers(rollout, spec, getOtherVersion(subject))
+    ? compareWithStableBaseline(rescaledStream, tick, settings)
+    : updateEvidence(rescaledStream.evidence, tick, settings);
+  const { stable, canary } = stream.pending;
+  const pending = { stable: carryOverExcessFailures(stable), canary: carryOverExcessFailures(canary) };
+  return { ...rescaledStream, pending, evidence };
+};
+
+/**
+ * Requests and failures are queried separately, so a scrape between the two queries can make failures arrive before
+ * their requests. Those failures are carried over, and counted when the requests arrive.
+ */
+const carryOverExcessFailures = (pending: RequestCounts | null): RequestCounts | null =>
+  pending !== null && pending.failures > pending.requests
+    ? { requests: 0, failures: pending.failures - pending.requests }
+    : null;
+
+/**
+ * True if the plan sends all traffic to the version under test, and none to the other version. This is never inferred
+ * from request counts, because they arrive late.
+ */
+const isOtherVersionWithoutTraffic = ({ traffic, plan }: Rollout, subject: VersionRole): boolean =>
+  plan.capabilities.splitUnit === 'requests' && traffic.desired.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
+
+export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): number =>
+  subject === 'canary' ? plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) : RETURN_STEPS;
+
+/**
+ * Returns the index of the step that new evidence belongs to. While the canary scales up for the next step, this is
+ * still the step of the current weight. Full load counts as a step after the last one.
+ */
+export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): number => {
+  const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
+  if (subject === 'stable') return Number(hasAllTraffic);
+  if (hasAllTraffic && isCanaryAnalysedAtFullLoad(rollout.plan)) return rollout.plan.steps.length;
+  return Math.max(0, Math.min(rollout.step, rollout.record.steps.length - 1));
+};
+
+/** Records a test's totals before its first poll in a step. */
+export const markStepStartInTotals = (stream: EvidenceStream, step: number): EvidenceStream => {
+  const { totalsBeforeStep, total } = stream;
+  if (totalsBeforeStep.some((entry) => entry.step === step)) return stream;
+  return { ...stream, totalsBeforeStep: [...totalsBeforeStep, { step, total }] };
+};

@@ -1,0 +1,108 @@
+// Records how each pod of the version under test has fared since its first request.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { MAX_TRACKED_PODS } from '../../../base/model/pod-health.ts';
+import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import type { AgedReading, PodPeriod } from '../../../base/model/warm-up.ts';
+import { sumBy } from '../../../base/util/sums.ts';
+import { getOtherVersion, type Ms } from '../../../base/util/units.ts';
+import { createLatencyRater } from './latency-profiles.ts';
+
+/** The entries for pods that the series do not name begin with this character, which no pod name has. */
+const UNNAMED_POD_PREFIX = '#';
+
+export const isUnnamedPod = (name: string): boolean => name.startsWith(UNNAMED_POD_PREFIX);
+
+/** Adds each new scrape's requests to the age of its pod. A router's scrape is divided among all ready pods. */
+export const trackPodAges = (
+  { plan: { target }, observation }: Rollout,
+  { podAges: before, versionUnderTest }: MetricState,
+  readings: readonly ScrapeReading[],
+  now: Ms,
+): Pick<MetricState, 'podAges'> & { readonly agedReadings: readonly AgedReading[] } => {
+  const podPrefix = `${versionUnderTest === 'canary' ? target.canaryDeployment : target.deployment}-`;
+  const readyPods = Math.max(1, observation?.[versionUnderTest]?.ready ?? before?.readyPods ?? 1);
+  const hasNewPods = before === undefined || readyPods > before.readyPods;
+  const version = hasNewPods ? { since: now, requests: 0 } : { since: before.since, requests: before.requests };
+  const progress = new Map(Object.entries(before?.progressByPod ?? {}));
+  const unnamedPods = Array.from(
+    { length: Math.min(readyPods, MAX_TRACKED_PODS) },
+    (_, index) => `${UNNAMED_POD_PREFIX}${index}`,
+  );
+
+  const agedReadings = readings.map((reading): AgedReading => {
+    const { pod, from, requests } = reading;
+    version.requests += requests;
+    const isNamed = pod?.startsWith(podPrefix) === true && (progress.has(pod) || progress.size < MAX_TRACKED_PODS);
+    const names = isNamed ? [pod] : unnamedPods;
+    const pods = names.map((name) => ({ name, age: progress.get(name)?.requests ?? 0 }));
+    // A pod's warm-up begins with its first user, and not with its first scrape.
+    for (const { name, age } of requests > 0 ? pods : [])
+      progress.set(name, { since: progress.get(name)?.since ?? from, requests: age + requests / names.length });
+    return { reading, pods };
+  });
+  return { podAges: { ...version, readyPods, progressByPod: Object.fromEntries(progress) }, agedReadings };
+};
+
+/** A period absorbs the next scrape while it is less than this share of its pod's age. That keeps the history short. */
+const MIN_PERIOD_SHARE = 1 / 8;
+
+const appendPeriod = (periods: readonly PodPeriod[], next: PodPeriod): readonly PodPeriod[] => {
+  const last = periods.at(-1);
+  if (last === undefined || last.requests >= MIN_PERIOD_SHARE * last.age) return [...periods, next];
+  return periods.with(-1, {
+    ...last,
+    to: next.to,
+    requests: last.requests + next.requests,
+    failures: last.failures + next.failures,
+    extraLatency: last.extraLatency + next.extraLatency,
+    relativeLatency: last.relativeLatency + next.relativeLatency,
+  });
+};
+
+/**
+ * Adds scrapes to the history of their pods. Latency is measured against the other version's recent requests, so a
+ * scrape waits until there are some. `referenceReadings` are that version's recent scrapes.
+ */
+export const updatePodHistory = (
+  spec: PlannedCounter,
+  { podHistory, counts, versionUnderTest }: MetricState,
+  agedReadings: readonly AgedReading[],
+  referenceReadings: readonly ScrapeReading[],
+): MetricState['podHistory'] => {
+  const unrated = [...(podHistory?.unrated ?? []), ...agedReadings.filter(({ reading }) => reading.requests > 0)];
+  if (unrated.length === 0) return podHistory;
+  const periodsByPod = { ...podHistory?.periodsByPod };
+  const rateLatency =
+    spec.kind === 'counted'
+      ? () => ({ extraLatency: 0, relativeLatency: 0 })
+      : createLatencyRater(
+          addRouteCounts(referenceReadings.map((reading) => reading.counts)),
+          counts?.[getOtherVersion(versionUnderTest)] ?? {},
+        );
+  const ownCounts = addRouteCounts([podHistory?.counts ?? {}, ...agedReadings.map(({ reading }) => reading.counts)]);
+  if (rateLatency === null) return { periodsByPod, counts: ownCounts, unrated };
+  for (const { reading, pods } of unrated) {
+    const { extraLatency, relativeLatency } = rateLatency(reading.counts);
+    const period = {
+      from: reading.from,
+      to: reading.to,
+      requests: reading.requests / pods.length,
+      failures: (reading.failures[0] ?? 0) / pods.length,
+      extraLatency: extraLatency / pods.length,
+      relativeLatency: relativeLatency / pods.length,
+    };
+    for (const { name, age } of pods) periodsByPod[name] = appendPeriod(periodsByPod[name] ?? [], { ...period, age });
+  }
+  return { periodsByPod, counts: ownCounts, unrated: [] };
+};
+
+export const listPodHistories = ({ podHistory }: Pick<MetricState, 'podHistory'>): readonly (readonly PodPeriod[])[] =>
+  Object.values(podHistory?.periodsByPod ?? {});
+
+export const sumPeriods = (
+  periods: readonly PodPeriod[],
+  field: 'requests' | 'failures' | 'extraLatency' | 'relativeLatency',
+): number => sumBy(periods, (period) => period[field]);

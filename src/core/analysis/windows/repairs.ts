@@ -1,0 +1,34 @@
+// Finds the routes on which the canary succeeds where stable fails.
+
+import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
+import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { countUnsuccessfulResponses } from '../counting/service-counts.ts';
+import { scoreHigherRate } from '../statistics/poisson.ts';
+import { MIN_SHARE_OF_BROKEN_ROUTE } from '../statistics/tolerances.ts';
+
+/** The log-likelihood ratio at which a route counts as failing less often on the canary. */
+const MIN_LOG_ODDS_OF_REPAIR = Math.log(20);
+
+/**
+ * Returns, for each route that the canary repairs, the share of its requests that only stable fails. A failure is often
+ * faster than the real work, so the latency comparison must allow for those requests.
+ */
+export const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, number> => {
+  const responses = analysis.metrics.find((metric) => metric.responsesByStep !== undefined)?.responsesByStep ?? [];
+  const canary = addRouteCounts(responses.map((step) => step.canary));
+  const stable = addRouteCounts(responses.map((step) => step.stable));
+  const shares = new Map<string, number>();
+  for (const route of listCountedRoutes(canary)) {
+    const toRate = (counts: RouteCounts) => ({
+      events: countUnsuccessfulResponses(counts, route),
+      exposure: getRouteCount(counts, REQUESTS_KEY, route),
+    });
+    const [canaryRate, stableRate] = [toRate(canary), toRate(stable)];
+    const share = stableRate.events / stableRate.exposure - canaryRate.events / canaryRate.exposure;
+    // A few requests show that a route takes longer than failing did, so its repair must not need more of them.
+    const wasBroken = share >= MIN_SHARE_OF_BROKEN_ROUTE;
+    if (wasBroken || scoreHigherRate(stableRate, canaryRate, 1.5) >= MIN_LOG_ODDS_OF_REPAIR) shares.set(route, share);
+  }
+  return shares;
+};

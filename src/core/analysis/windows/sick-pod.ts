@@ -1,0 +1,59 @@
+// Records which pod of stable is left out of a metric's comparison, and forgets what was learned from that pod.
+
+import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
+import type { EvidenceStream, SickPod } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { addRouteCounts, type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
+import type { PodInterval } from '../counting/intervals.ts';
+import { findSickPod } from '../service/sick-pods.ts';
+
+/** A pod that fails is no standard for latency either, because a failure is often faster than the real work. */
+const findSickStablePod = (
+  { plan, analysis }: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  stableReadings: readonly ScrapeReading[],
+): SickPod | null => {
+  const getKnownPod = ({ name, sickPod }: MetricState): SickPod | undefined =>
+    sickPod ?? getMetricCalibration(plan.analysis, name).sickPod;
+  const failingPod = analysis.metrics.map(getKnownPod).find((pod) => pod?.symptom === 'errors');
+  const known = getKnownPod(metric) ?? (spec.kind === 'latency' ? failingPod : undefined);
+  const toInterval = ({ pod, failures: [failures = 0], ...reading }: ScrapeReading): PodInterval => ({
+    ...reading,
+    pod: pod ?? '',
+    failures: spec.kind === 'latency' ? sumOverRoutes(reading.counts, LATENCY_SUM_KEY) : failures,
+  });
+  return known ?? findSickPod(spec, stableReadings.map(toInterval));
+};
+
+/** Adds the sick pod that stable's history or recent scrapes show, if the metric has none yet. */
+export const recordSickPod = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  stableReadings: readonly ScrapeReading[],
+): MetricState => {
+  const sickPod = metric.sickPod === undefined ? findSickStablePod(rollout, spec, metric, stableReadings) : null;
+  if (sickPod === null) return metric;
+  // Bursts are measured by comparing stable's pods, so the sick pod has looked like one long burst.
+  const restartBurstEstimate = (stream: EvidenceStream): EvidenceStream =>
+    stream.overdispersion === undefined
+      ? stream
+      : { ...stream, overdispersion: { ...stream.overdispersion, groupings: [] } };
+  const updated = { ...metric, sickPod, streams: metric.streams.map(restartBurstEstimate) };
+  if (spec.kind !== 'latency') return updated;
+
+  // Stable's usual latency, and all that was measured against it, included the sick pod.
+  const healthyCounts = stableReadings.filter(({ pod }) => pod !== sickPod.name).map(({ counts }) => counts);
+  return {
+    ...updated,
+    counts: { canary: metric.counts?.canary ?? {}, stable: addRouteCounts(healthyCounts) },
+    latencyProfiles: undefined,
+    // A control keeps its history, because it has no second start.
+    podHistory: isControlDeployed(rollout.analysis) ? metric.podHistory : undefined,
+  };
+};
