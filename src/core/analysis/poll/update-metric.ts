@@ -43,7 +43,7 @@ import {
   recordFailureBurstsOfTestedVersion,
 } from '../service/overdispersion.ts';
 import { ZERO_COUNTS } from '../statistics/evidence.ts';
-import { trackSharedDegradation } from '../verdict/overload.ts';
+import { trackSharedDegradation } from '../verdict/whole-service.ts';
 import {
   compareCanaryAndStableScrapes,
   getEvidenceStepIndex,

@@ -1,51 +1,18 @@
 // Finds what a person must know about a release although it is no reason for a rollback. The headline names each.
 
 import type { Concern } from '../../../base/model/concern.ts';
-import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { isComparedWithStable } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse, selectsSomeRoutes } from '../../../base/model/query-value.ts';
-import { formatProbeCondition, toReportedCounts } from '../../../base/model/reported-counts.ts';
-import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
+import { formatProbeCondition } from '../../../base/model/reported-counts.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { getWorkNoun, isWorker } from '../../../base/model/worker.ts';
-import { formatCount, formatRate, formatRatio, formatWeight, quoteRouteLabel } from '../../../base/util/format.ts';
-import { getMetricCalibration } from '../counting/calibration.ts';
-import { findReportableSlowdown } from '../questions/speed/slowdown.ts';
-import { getCurrentDispersion } from '../service/dispersion-learning.ts';
-import { computeFailureRatio, sumRequestCounts } from '../statistics/evidence.ts';
-import { CLEAR_CHANGE, isClearlyHigher, toFailureRate } from '../statistics/poisson.ts';
-import { measureRepairedShares } from '../windows/repairs.ts';
+import { formatCount, formatRate, formatRatio, quoteRouteLabel } from '../../../base/util/format.ts';
+import { computeFailureRatio } from '../statistics/evidence.ts';
 import { listDisagreements } from './disagreements.ts';
+import { findUnconfirmedSlowdown } from './speed.ts';
 import { findVanishedRoute } from './vanished-route.ts';
-import { findEndlessWarmUp } from './warm-up-end.ts';
-
-/** Reports a stable whose error rate was clearly higher in each of the last two steps than in the steps before them. */
-const findStableDegradation = (rollout: Rollout, metric: MetricState, isFinal: boolean): Concern | null => {
-  const countStable = ({ metrics }: StepRecord): RequestCounts => {
-    const { requests, failures } = metrics.find(({ name }) => name === metric.name) ?? {};
-    return { requests: requests?.stable ?? 0, failures: failures?.stable ?? 0 };
-  };
-  const steps = rollout.record.steps.filter((step) => step.weight > 0 && countStable(step).requests > 0);
-  const split = Math.max(1, steps.length - 2);
-  const [earlier, later] = [steps.slice(0, split), steps.slice(split)];
-  // One step may have had an incident, and the next one will tell. A pod that fell sick has a warning of its own.
-  const hasPodFallenSick =
-    metric.sickPod?.name !== getMetricCalibration(rollout.plan.analysis, metric.name).sickPod?.name;
-  if ((later.length < 2 && !isFinal) || hasPodFallenSick) return null;
-  const [before, after] = [sumRequestCounts(earlier.map(countStable)), sumRequestCounts(later.map(countStable))];
-  const staysHigh = later.every((step) => computeFailureRatio(countStable(step)) > computeFailureRatio(after) / 2);
-  const canary = toReportedCounts(metric.step.canary);
-  // An incident raises the canary's rate as much.
-  const isOnlyStable = computeFailureRatio(canary) < computeFailureRatio(after) / CLEAR_CHANGE.factor;
-  const dispersion = getCurrentDispersion(rollout, metric);
-  if (!staysHigh || !isOnlyStable || !isClearlyHigher(toFailureRate(after), toFailureRate(before), dispersion))
-    return null;
-  const rates = `${formatRate(before.failures, before.requests)} to ${formatRate(after.failures, after.requests)}`;
-  return {
-    kind: 'stable-degrades',
-    text: `Stable's error rate rose with the canary's weight, from ${rates} at ${formatWeight(later[0]?.weight ?? 0)} and above. The new version may write data that the old one cannot read. Check that before you roll back`,
-  };
-};
+import { findStableDegradation } from './whole-service.ts';
 
 const describeVanishedRoute = (rollout: Rollout, metric: MetricState): Concern | null => {
   const vanished = findVanishedRoute(rollout, metric);
@@ -76,26 +43,6 @@ const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | nul
   return {
     kind: 'weak-evidence',
     text: `The canary's ${formatCount(requests)} ${getWorkNoun(plan)}${scope} do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}${formatProbeCondition(metric)}. Lengthen \`interval\`${isWorker(plan) ? '' : ' or add `load`'} to detect more`,
-  };
-};
-
-/** Reports a slowdown that was too short, or too close to the start of new pods, to cause a rollback. */
-const findUnconfirmedSlowdown = (rollout: Rollout, metric: MetricState): Concern | null => {
-  const { latencyProfiles } = metric;
-  const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
-  if (spec?.kind !== 'latency' || spec.bound !== null || spec.dryRun || latencyProfiles === undefined) return null;
-  if (!isComparedWithStable(spec)) return null;
-  const factor = findEndlessWarmUp(rollout, spec, metric);
-  if (factor !== null)
-    return {
-      kind: 'slower',
-      text: `The canary still had ${factor.toFixed(1)}x stable's latency at the end, and was not getting faster. New pods of the old version were slow too, so the cause may be a long warm-up or the nodes. Check that the latency falls`,
-    };
-  const slowdown = findReportableSlowdown(spec, latencyProfiles, measureRepairedShares(rollout));
-  if (slowdown?.kind !== 'mean') return null;
-  return {
-    kind: 'slower',
-    text: `The canary's mean latency was ${(slowdown.testedMean / slowdown.referenceMean).toFixed(1)}x stable's. The analysis could not confirm that this lasts. Watch the latency, and lengthen \`interval\` to find out before a promotion`,
   };
 };
 

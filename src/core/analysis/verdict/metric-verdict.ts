@@ -27,12 +27,12 @@ import { checkResponsesAtFullLoad } from './full-load-responses.ts';
 import { checkAgainstHistory } from './history-test.ts';
 import { buildMetricInput } from './metric-input.ts';
 import { judgeSharedCounters } from './other-sources.ts';
-import { checkSharedDegradation } from './overload.ts';
 import { analyseRecognisedQuery, checkClientAborts } from './recognised-verdict.ts';
+import { askSpeed } from './speed.ts';
 import { checkCanaryHasSuccesses, withWorstRoute } from './successes.ts';
 import { checkTrickleIsAnswered, isAwaitingFirstWeight } from './trickle.ts';
 import { checkUncountedErrors } from './uncounted-errors.ts';
-import { checkWarmUpEnds } from './warm-up-end.ts';
+import { askWholeService } from './whole-service.ts';
 
 /**
  * Returns the worst of all findings about one metric. `comparison` is the result of the sequential test, or of a
@@ -67,8 +67,8 @@ const computeVerdict = (
   }
 
   // The canary looks no worse than what it is compared with, and is bad all the same.
-  apply(checkWarmUpEnds);
-  apply(checkSharedDegradation);
+  apply(askSpeed);
+  apply(askWholeService);
   apply(checkCanaryHasSuccesses);
 
   // A trickle can only show that the canary is broken or silent.

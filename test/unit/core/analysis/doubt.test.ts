@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
 import { toStreamCountName } from '../../../../src/core/analysis/counting/service-counts.ts';
 import { assessSymptom } from '../../../../src/core/analysis/experiments/doubt.ts';
-import { checkSharedDegradation } from '../../../../src/core/analysis/verdict/overload.ts';
+import { askWholeService } from '../../../../src/core/analysis/verdict/whole-service.ts';
 import { MAX_DEGRADED_HOLD_MS } from '../../../../src/core/analysis/windows/rechecks.ts';
 import { buildRolloutAtFirstWeight, getFirstMetricState } from '../rollout/metric-polls.ts';
 import { COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
@@ -26,5 +26,5 @@ test.each([
   const committed = { ...started, promotion: { ...started.promotion, committedAt: 0 } };
   const metric = { ...getFirstMetricState(started), degraded: { index: 0, ratio: 0.2, since: 0, at } };
 
-  expect(checkSharedDegradation(committed, COUNTED_ERROR_METRIC, metric)?.kind).toBe(kind);
+  expect(askWholeService(committed, COUNTED_ERROR_METRIC, metric)?.kind).toBe(kind);
 });

@@ -12,7 +12,7 @@ import {
   hasCanaryMissedWarmUp,
   RELEVANT_SLOWDOWN,
 } from '../../../../src/core/analysis/control.ts';
-import { findEndlessWarmUp } from '../../../../src/core/analysis/verdict/warm-up-end.ts';
+import { findEndlessWarmUp } from '../../../../src/core/analysis/verdict/speed.ts';
 import { toReferenceVersionCountKey } from '../../../../src/core/analysis/windows/latency-profiles.ts';
 import { buildTestRollout } from '../../../fakes/rollout.ts';
 

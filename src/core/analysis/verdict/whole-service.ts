@@ -2,15 +2,17 @@
 // nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
 // same, except that it does not follow the weight.
 
+import type { Concern } from '../../../base/model/concern.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
-import type { Rollout } from '../../../base/model/rollout.ts';
+import { toReportedCounts } from '../../../base/model/reported-counts.ts';
+import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
-import { formatDuration, formatNumber, formatRatio } from '../../../base/util/format.ts';
+import { formatDuration, formatNumber, formatRate, formatRatio, formatWeight } from '../../../base/util/format.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import { getMetricCalibration } from '../counting/calibration.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
@@ -19,8 +21,15 @@ import { getMsPerHistogramUnit } from '../counting/histograms.ts';
 import { toStreamCountName } from '../counting/service-counts.ts';
 import { canRecheck, isSymptomExplained } from '../experiments/doubt.ts';
 import { buildFailure, buildVerdict } from '../questions/answer.ts';
+import { getCurrentDispersion } from '../service/dispersion-learning.ts';
 import { compareWithRecurringIncidents } from '../service/recurring-incidents.ts';
-import { addRequestCounts, computeFailureRatio, computeKlDivergence } from '../statistics/evidence.ts';
+import {
+  addRequestCounts,
+  computeFailureRatio,
+  computeKlDivergence,
+  sumRequestCounts,
+} from '../statistics/evidence.ts';
+import { CLEAR_CHANGE, isClearlyHigher, toFailureRate } from '../statistics/poisson.ts';
 import { getLastRecheckEnd, MAX_DEGRADED_HOLD_MS } from '../windows/rechecks.ts';
 import type { Check } from './check.ts';
 
@@ -118,7 +127,7 @@ export const trackSharedDegradation = (rollout: Rollout, spec: PlannedCounter, m
 };
 
 /** Returns the verdict on a service whose versions are both degraded, or null if they are not. */
-export const checkSharedDegradation: Check = (rollout, spec, metric) => {
+export const askWholeService: Check = (rollout, spec, metric) => {
   const { degraded, streams } = metric;
   if (degraded === undefined) return null;
   const { index, ratio, since, at } = degraded;
@@ -141,4 +150,32 @@ export const checkSharedDegradation: Check = (rollout, spec, metric) => {
   if (at - since < MAX_DEGRADED_HOLD_MS) return buildVerdict('held', `${state}. ${wait}`);
   const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
   return buildFailure('overload', `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}`);
+};
+
+/** Reports a stable whose error rate was clearly higher in each of the last two steps than in the steps before them. */
+export const findStableDegradation = (rollout: Rollout, metric: MetricState, isFinal: boolean): Concern | null => {
+  const countStable = ({ metrics }: StepRecord): RequestCounts => {
+    const { requests, failures } = metrics.find(({ name }) => name === metric.name) ?? {};
+    return { requests: requests?.stable ?? 0, failures: failures?.stable ?? 0 };
+  };
+  const steps = rollout.record.steps.filter((step) => step.weight > 0 && countStable(step).requests > 0);
+  const split = Math.max(1, steps.length - 2);
+  const [earlier, later] = [steps.slice(0, split), steps.slice(split)];
+  // One step may have had an incident, and the next one will tell. A pod that fell sick has a warning of its own.
+  const hasPodFallenSick =
+    metric.sickPod?.name !== getMetricCalibration(rollout.plan.analysis, metric.name).sickPod?.name;
+  if ((later.length < 2 && !isFinal) || hasPodFallenSick) return null;
+  const [before, after] = [sumRequestCounts(earlier.map(countStable)), sumRequestCounts(later.map(countStable))];
+  const staysHigh = later.every((step) => computeFailureRatio(countStable(step)) > computeFailureRatio(after) / 2);
+  const canary = toReportedCounts(metric.step.canary);
+  // An incident raises the canary's rate as much.
+  const isOnlyStable = computeFailureRatio(canary) < computeFailureRatio(after) / CLEAR_CHANGE.factor;
+  const dispersion = getCurrentDispersion(rollout, metric);
+  if (!staysHigh || !isOnlyStable || !isClearlyHigher(toFailureRate(after), toFailureRate(before), dispersion))
+    return null;
+  const rates = `${formatRate(before.failures, before.requests)} to ${formatRate(after.failures, after.requests)}`;
+  return {
+    kind: 'stable-degrades',
+    text: `Stable's error rate rose with the canary's weight, from ${rates} at ${formatWeight(later[0]?.weight ?? 0)} and above. The new version may write data that the old one cannot read. Check that before you roll back`,
+  };
 };
