@@ -92,7 +92,7 @@ const countByPolling = async (
     const [sample] = await provider.sample([query], to - 75_000, to, signal);
     assert.equal(sample?.isAggregated === true, isAggregated, JSON.stringify(sample).slice(0, 300));
     for (const [keyPrefix, series] of Object.entries(listSeriesByRole(sample))) {
-      const decreasesByPod = new Map([['web-c', 'reset' as const]]);
+      const decreasesByPod = new Map([['web-c', 'reset-to-zero' as const]]);
       const options = { keyPrefix, podKeyPrefix: 'pod', countFrom: START + 200_000, scrapeMs: 15_000, decreasesByPod };
       const extracted = extractCounterIncrements(cursors, series, options);
       cursors = extracted.cursors;

@@ -73,62 +73,89 @@ const prorateScrape = ({ requests, failures, counts }: ScrapeReading, share: num
   counts: Object.fromEntries(Object.entries(counts).map(([key, count]) => [key, share * count])),
 });
 
-const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.at(-1)?.to ?? 0;
+export const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.at(-1)?.to ?? 0;
+
+/** Counts the scrape targets that had begun before this time, and whose scrapes had not stopped. */
+const countLiveTargets = (targets: readonly (readonly ScrapeReading[])[], at: Ms, scrapeMs: Ms): number => {
+  const liveSince = at - MAX_SCRAPE_INTERVALS_APART * scrapeMs;
+  return targets.filter((scrapes) => (scrapes[0]?.from ?? at) < at && getLastScrapeTime(scrapes) > liveSince).length;
+};
+
+/**
+ * Returns `share` of the counts that one target had during a reading of the other version. If the target was last
+ * scraped just before the reading ended, the time range moves back by that lag, so that it keeps its length.
+ */
+const prorateScrapesDuring = (
+  reading: OpenReading,
+  scrapes: readonly ScrapeReading[],
+  share: number,
+): ReadingCounts[] => {
+  const lagMs = Math.max(0, reading.to - getLastScrapeTime(scrapes));
+  const range = { from: reading.from - lagMs, to: reading.to - lagMs };
+  const overlappingScrapes = scrapes.filter(({ from, to }) => to > range.from && from < range.to);
+  return overlappingScrapes.map((scrape) => {
+    const durationMs = scrape.to - scrape.from;
+    const shareInRange = durationMs > 0 ? computeOverlapMs(scrape, range) / durationMs : 1;
+    return prorateScrape(scrape, share * shareInRange);
+  });
+};
 
 /**
  * Merges the pairs of canary and stable counts that end in the same second of the same step. Pods that are scraped
  * together are then compared together.
  */
-const mergeSimultaneousScrapePairs = (pairings: readonly { readonly pair: ReadingPair }[]): readonly ReadingPair[] => {
-  const groups = Map.groupBy(pairings, ({ pair }) => `${pair.stepIndex} ${Math.round(pair.to / 1000)}`);
+const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] => {
+  const groups = Map.groupBy(pairs, ({ stepIndex, to }) => `${stepIndex} ${Math.round(to / 1000)}`);
   return [...groups.values()].map((group) => ({
-    stepIndex: group[0]?.pair.stepIndex ?? 0,
-    to: group[0]?.pair.to ?? 0,
-    subject: sumScrapeIntervalCounts(group.map(({ pair }) => pair.subject)),
-    reference: sumCountsIfAny(group.flatMap(({ pair }) => pair.reference ?? [])),
-    totalReferenceRequests: sumBy(group, ({ pair }) => pair.totalReferenceRequests),
+    stepIndex: group[0]?.stepIndex ?? 0,
+    to: group[0]?.to ?? 0,
+    subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
+    reference: sumCountsIfAny(group.flatMap(({ reference }) => reference ?? [])),
+    totalReferenceRequests: sumBy(group, ({ totalReferenceRequests }) => totalReferenceRequests),
   }));
 };
 
+/**
+ * Pairs each open reading of the version under test with the other version's counts over the same time. A reading
+ * stays open until every target of the other version has been scraped after it, or the missing ones are overdue.
+ */
 export const alignCanaryAndStableScrapes = (
   open: readonly OpenReading[],
   { testedReadings, referenceReadings, referenceTargetCount, scrapeMs }: AlignmentOptions,
 ): AlignedReadings => {
   const subjectTargets = groupByPod(testedReadings);
   const referenceTargets = groupByPod(referenceReadings);
-  const pairings = open.map((reading) => {
-    const { from, to, stepIndex } = reading;
+  const toleranceMs = Math.min(SIMULTANEOUS_SCRAPE_MS, scrapeMs / 2);
+  const settledPairs: ReadingPair[] = [];
+  const provisionalPairs: ReadingPair[] = [];
+  const openReadings: OpenReading[] = [];
+  const uncoveredReadings: OpenReading[] = [];
+  for (const reading of open) {
+    const { to, stepIndex } = reading;
     // The other version's counts are divided among the scrape targets of the version under test, so that no request
     // counts twice.
-    const isActiveTarget = (targetReadings: readonly ScrapeReading[]): boolean =>
-      (targetReadings[0]?.from ?? to) < to &&
-      getLastScrapeTime(targetReadings) > to - MAX_SCRAPE_INTERVALS_APART * scrapeMs;
-    const share = 1 / Math.max(1, subjectTargets.filter(isActiveTarget).length);
-    const coveringTargets = referenceTargets.filter(
-      (readings) => getLastScrapeTime(readings) >= to - Math.min(SIMULTANEOUS_SCRAPE_MS, scrapeMs / 2),
-    );
-    const referenceParts = coveringTargets.flatMap((readings) => {
-      const lagMs = Math.max(0, to - getLastScrapeTime(readings));
-      return readings.flatMap((scrape) => {
-        if (scrape.to <= from - lagMs || scrape.from >= to - lagMs) return [];
-        const overlapMs = computeOverlapMs(scrape, { from: from - lagMs, to: to - lagMs });
-        return prorateScrape(scrape, share * (scrape.to > scrape.from ? overlapMs / (scrape.to - scrape.from) : 1));
-      });
-    });
+    const share = 1 / Math.max(1, countLiveTargets(subjectTargets, to, scrapeMs));
+    const scrapedTargets = referenceTargets.filter((scrapes) => getLastScrapeTime(scrapes) >= to - toleranceMs);
+    const referenceParts = scrapedTargets.flatMap((scrapes) => prorateScrapesDuring(reading, scrapes, share));
     const reference = sumCountsIfAny(referenceParts);
-    const isSettled =
-      coveringTargets.length >= Math.max(1, referenceTargetCount) ||
-      getLastScrapeTime(referenceReadings) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
-    const totalReferenceRequests =
-      (reference?.requests ?? 0) * Math.max(1, referenceTargetCount / Math.max(1, coveringTargets.length));
+    const scaleToAllTargets = Math.max(1, referenceTargetCount / Math.max(1, scrapedTargets.length));
+    const totalReferenceRequests = (reference?.requests ?? 0) * scaleToAllTargets;
     const pair = { stepIndex, to, subject: reading, reference, totalReferenceRequests };
-    return { reading, pair, isSettled };
-  });
-  const unsettled = pairings.filter(({ isSettled }) => !isSettled);
+
+    const areAllScraped = scrapedTargets.length >= Math.max(1, referenceTargetCount);
+    const areOthersOverdue = getLastScrapeTime(referenceReadings) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
+    if (areAllScraped || areOthersOverdue) {
+      settledPairs.push(pair);
+      continue;
+    }
+    openReadings.push(reading);
+    if (reference === null) uncoveredReadings.push(reading);
+    else provisionalPairs.push(pair);
+  }
   return {
-    settledPairs: mergeSimultaneousScrapePairs(pairings.filter(({ isSettled }) => isSettled)),
-    provisionalPairs: mergeSimultaneousScrapePairs(unsettled.filter(({ pair }) => pair.reference !== null)),
-    openReadings: unsettled.map(({ reading }) => reading),
-    uncoveredReadings: unsettled.filter(({ pair }) => pair.reference === null).map(({ reading }) => reading),
+    settledPairs: mergeSimultaneousScrapePairs(settledPairs),
+    provisionalPairs: mergeSimultaneousScrapePairs(provisionalPairs),
+    openReadings,
+    uncoveredReadings,
   };
 };

@@ -6,15 +6,15 @@ import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings
 import { findRunningControl } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
-import type { Signals } from '../../../base/model/signals.ts';
+import type { CountedProbe, Signals } from '../../../base/model/signals.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { ALL_TRAFFIC, type VersionRole } from '../../../base/util/units.ts';
 import { getMetricCalibration } from './calibration.ts';
 import { countExpectedRequests } from './expected-requests.ts';
-import type { Cursors } from './increments.ts';
-import { listPodIntervals } from './intervals.ts';
+import { type Cursors, listSeenPods } from './increments.ts';
+import { listPodIntervals, type PodInterval } from './intervals.ts';
 
 const DISPROVED_KEY = 'probes-not-counted';
 
@@ -22,50 +22,55 @@ const DISPROVED_KEY = 'probes-not-counted';
 const lacksSeriesAlthoughReady = (cursors: Cursors, canary: Sample): boolean =>
   canary.isEmptyOnPods === true &&
   // A pod that had series and lost them has restarted.
-  !Object.keys(cursors).some((key) => key.startsWith('pod|canary|'));
+  listSeenPods(cursors, 'canary').length === 0;
 
 /** The kubelet may be late by this share of a probe's period. */
 const PROBE_DELAY_SHARE = 0.2;
 
-/**
- * True if the canary counted fewer requests than its probes sent. Probes pause while a pod starts or terminates, so only
- * a single pod counts, during a step that it was ready for. Without a history, the service may have no users, and a
- * mistake would let the probes pass for users.
- */
-const hasFewerRequestsThanProbes = (
-  { plan, stage, observation }: Rollout,
-  { probes }: Signals,
-  canary: Sample,
-): boolean => {
-  const { verifiedAt } = stage;
-  if (!hasStageFlag(stage, 'holdsStep') || verifiedAt === null || observation?.canary?.replicas !== 1) return false;
-  if (getMetricCalibration(plan.analysis, canary.metric).history === null) return false;
-  const intervals = listPodIntervals(canary, null).filter(({ from }) => from >= verifiedAt);
-  if (new Set(intervals.map(({ pod }) => pod)).size !== 1) return false;
-  const runningProbes = probes.filter(({ isStartup, isDelayed }) => !isStartup && !isDelayed);
+/** True if any run of one pod's consecutive scrapes has fewer requests than the kubelet must have sent in that time. */
+const hasFewerRequestsThanProbes = (scrapes: readonly PodInterval[], probes: readonly CountedProbe[]): boolean => {
   const countDueProbes = (ms: Ms): number =>
-    sumBy(runningProbes, ({ intervalMs }) => Math.max(0, Math.floor(ms / intervalMs - PROBE_DELAY_SHARE)));
-  for (const index of intervals.keys()) {
-    let [requests, durationMs] = [0, 0];
-    for (const interval of intervals.slice(index)) {
-      requests += interval.requests;
-      durationMs += interval.to - interval.from;
-      // One probe can time out without the pod becoming unready.
-      if (requests < countDueProbes(durationMs) - Number(runningProbes.length === 1)) return true;
+    sumBy(probes, ({ intervalMs }) => Math.max(0, Math.floor(ms / intervalMs - PROBE_DELAY_SHARE)));
+  // One probe can time out without the pod becoming unready.
+  const allowedTimeouts = probes.length === 1 ? 1 : 0;
+  for (const start of scrapes.keys()) {
+    let requests = 0;
+    let durationMs = 0;
+    for (const scrape of scrapes.slice(start)) {
+      requests += scrape.requests;
+      durationMs += scrape.to - scrape.from;
+      if (requests < countDueProbes(durationMs) - allowedTimeouts) return true;
     }
   }
   return false;
 };
 
+/**
+ * True if the canary counted fewer requests than its probes sent. Probes pause while a pod starts or terminates, so only
+ * a single pod counts, during a step that it was ready for.
+ */
+const isCanaryMissingProbes = ({ plan, stage, observation }: Rollout, { probes }: Signals, canary: Sample): boolean => {
+  const { verifiedAt } = stage;
+  if (!hasStageFlag(stage, 'holdsStep') || verifiedAt === null || observation?.canary?.replicas !== 1) return false;
+  // Without a history, the service may have no users, and a mistake would let the probes pass for users.
+  if (getMetricCalibration(plan.analysis, canary.metric).history === null) return false;
+  const scrapes = listPodIntervals(canary, null).filter(({ from }) => from >= verifiedAt);
+  const podCount = new Set(scrapes.map(({ pod }) => pod)).size;
+  const runningProbes = probes.filter(({ isStartup, isDelayed }) => !isStartup && !isDelayed);
+  return podCount === 1 && hasFewerRequestsThanProbes(scrapes, runningProbes);
+};
+
 /** Records in the cursors if the canary's sample shows that the app does not count its probes. */
 export const checkAssumedProbes = (rollout: Rollout, cursors: Cursors, signals?: Signals, canary?: Sample): Cursors => {
+  if (signals === undefined || canary === undefined || !isGuessingProbes(signals, cursors)) return cursors;
   // An app may count the probes of one path, but not of another.
-  if (!signals?.hasOnlyReadinessPath || canary === undefined || !isGuessingProbes(signals, cursors)) return cursors;
+  if (!signals.hasOnlyReadinessPath) return cursors;
   const { observation, stage, analysis } = rollout;
   const { restarts = 0, readinessFailures = 0 } = analysis.pods?.canary ?? {};
   const isReady = hasStageFlag(stage, 'needsReadyCanary') && (observation?.canary?.ready ?? 0) > 0;
-  if (!isReady || restarts + readinessFailures > 0) return cursors;
-  const isDisproved = lacksSeriesAlthoughReady(cursors, canary) || hasFewerRequestsThanProbes(rollout, signals, canary);
+  const hasAnsweredProbes = isReady && restarts + readinessFailures === 0;
+  if (!hasAnsweredProbes) return cursors;
+  const isDisproved = lacksSeriesAlthoughReady(cursors, canary) || isCanaryMissingProbes(rollout, signals, canary);
   return isDisproved ? { ...cursors, [DISPROVED_KEY]: [stage.since, 0] } : cursors;
 };
 
@@ -74,7 +79,10 @@ export const wereProbesDisproved = (cursors: Cursors): boolean => cursors[DISPRO
 export const isGuessingProbes = ({ areProbesAssumed }: Signals, cursors: Cursors): boolean =>
   areProbesAssumed === true && !wereProbesDisproved(cursors);
 
-/** An app that leaves its probes out of its metrics is not assumed to count its scrapes either. */
+/**
+ * Drops the probes without a route once the canary has shown that the app does not count them. An app that leaves its
+ * probes out of its metrics is not assumed to count its scrapes either.
+ */
 export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors): Signals => {
   if (!signals.areProbesAssumed || isGuessingProbes(signals, cursors)) return signals;
   const probes = signals.probes.filter(({ route }) => route !== null);
@@ -85,36 +93,38 @@ export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors):
 
 /** False if the route sent the version no traffic between two scrapes, so that its probes cannot have been users. */
 export const mayHaveHadTraffic = (
-  { plan, record: { weightChanges }, analysis, traffic: { desired } }: Rollout,
+  { plan, record, analysis, traffic }: Rollout,
   version: VersionRole,
   { from, to }: ScrapeReading,
 ): boolean => {
+  const { desired } = traffic;
   // The recorded weights do not cover these kinds of traffic.
   if (plan.controller !== undefined || desired.mirror > 0 || desired.headerRouting !== null) return true;
   if (findRunningControl(analysis)?.servedSince !== undefined) return true;
-  const firstWeight = weightChanges.findLast(({ at }) => at <= from)?.weight ?? 0;
-  const laterWeights = weightChanges.filter(({ at }) => at > from && at <= to).map(({ weight }) => weight);
+  const firstWeight = record.weightChanges.findLast(({ at }) => at <= from)?.weight ?? 0;
+  const laterWeights = record.weightChanges.filter(({ at }) => at > from && at <= to).map(({ weight }) => weight);
   // The desired weight may be in effect before it is confirmed and recorded.
-  return [firstWeight, ...laterWeights, desired.canary].some(
-    (weight) => weight !== (version === 'canary' ? 0 : ALL_TRAFFIC),
-  );
+  const canaryWeights = [firstWeight, ...laterWeights, desired.canary];
+  const weightWithoutTraffic = version === 'canary' ? 0 : ALL_TRAFFIC;
+  return canaryWeights.some((weight) => weight !== weightWithoutTraffic);
 };
 
 /** This is below a half, because the expected number comes from stable, which then lacks users too. */
 const MIN_MISSING_SHARE_OF_PROBES = 1 / 3;
 
 /**
- * True if the canary lacks enough users for its weight to doubt the subtraction, or if that is not known yet. Without
- * a history, the service may have so few users that probes would hide their failures in every step.
+ * True if the assumed probes may have been users: the canary lacks enough users for its weight, or that is not known
+ * yet.
  */
 export const mayUsersHaveBeenSubtracted = ({ plan, analysis }: Rollout, name: string): boolean => {
+  // Without a history, the service may have so few users that probes would hide their failures in every step.
   if (getMetricCalibration(plan.analysis, name).history === null) return false;
   // Only a preset's error metric measures the traffic, and not under Flagger or Argo Rollouts.
-  const { traffic, assumedScrapes = 0 } =
-    analysis.metrics.find((metric) => metric.traffic && metric.assumedScrapes) ?? {};
-  if (traffic === undefined) return plan.controller === undefined;
-  const { answered, due } = countExpectedRequests(traffic, plan);
-  return due === 0 || due - answered >= MIN_MISSING_SHARE_OF_PROBES * assumedScrapes;
+  const measuringMetric = analysis.metrics.find(({ traffic, assumedScrapes }) => traffic && assumedScrapes);
+  if (measuringMetric?.traffic === undefined) return plan.controller === undefined;
+  const { answered, due } = countExpectedRequests(measuringMetric.traffic, plan);
+  const missingUsers = due - answered;
+  return due === 0 || missingUsers >= MIN_MISSING_SHARE_OF_PROBES * (measuringMetric.assumedScrapes ?? 0);
 };
 
 /**

@@ -8,7 +8,7 @@ import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { type Cursors, getPodFirstSeenTime, type Increment, isValidCounterValue, sumIncrements } from './increments.ts';
 import { mapSampleSeries } from './new-series.ts';
-import { type CounterSample, groupSeriesByRole } from './scrape-counts.ts';
+import { type CounterSample, groupSeriesByRole, type ListsByRole } from './scrape-counts.ts';
 
 /** The saved state must fit into a ConfigMap, however many pods stable has. */
 const MAX_SAVED_PODS = 200;
@@ -18,7 +18,7 @@ const toPodKey = (version: VersionRole, pod: string | null): string => `${versio
 
 /** Returns a pod's counters at an earlier job's last direct scrape, until this job has read the pod. */
 const findEarlierJobCounters = (metric: MetricState, version: VersionRole, pod: string | null): RequestCounts | null =>
-  getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) === null
+  getPodFirstSeenTime(metric.cursors, version, pod) === null
     ? (metric.directScrapeSums?.[toPodKey(version, pod)] ?? null)
     : null;
 
@@ -27,14 +27,14 @@ export const withZeroStartOfSeriesCountedAhead = (
   metric: MetricState,
   sample: CounterSample,
   since: Ms,
-): CounterSample =>
-  metric.directScrapeSums === undefined
-    ? sample
-    : mapSampleSeries(sample, (series) =>
-        findEarlierJobCounters(metric, sample.version, series.pod) !== null && (series.points[0]?.[0] ?? 0) > since
-          ? { ...series, points: [[since, 0], ...series.points] }
-          : series,
-      );
+): CounterSample => {
+  if (metric.directScrapeSums === undefined) return sample;
+  return mapSampleSeries(sample, (series) => {
+    const wasScrapedEarlier = findEarlierJobCounters(metric, sample.version, series.pod) !== null;
+    const firstPointAt = series.points[0]?.[0] ?? 0;
+    return wasScrapedEarlier && firstPointAt > since ? { ...series, points: [[since, 0], ...series.points] } : series;
+  });
+};
 
 const sumLatestValues = (series: readonly Series[]): number =>
   sumBy(series, ({ points }) => points.findLast(([, value]) => isValidCounterValue(value))?.[1] ?? 0);
@@ -51,11 +51,24 @@ const listRemainingFractions = (increments: readonly Increment[], overlap: numbe
   return fractions;
 };
 
-interface PollIncrements {
-  /** The increments of each series group, in the order of `groupSeriesByRole`. */
-  readonly increments: readonly (readonly Increment[])[];
+export interface PollIncrements {
+  readonly increments: ListsByRole<Increment>;
   readonly cursors: Cursors;
 }
+
+/** By pod and scrape time, the fraction of an increase that an earlier job has not counted. */
+type RemainingFractions = Map<string | null, ReadonlyMap<Ms, number>>;
+
+const scaleIncrements = (increments: readonly Increment[], fractions: RemainingFractions): readonly Increment[] =>
+  increments.map((increment) => {
+    const fraction = fractions.get(increment.pod)?.get(increment.to);
+    return fraction === undefined ? increment : { ...increment, amount: fraction * increment.amount };
+  });
+
+const groupCountersByPod = <Item extends Series | Increment>({ requests, failures }: ListsByRole<Item>) => ({
+  requests: Map.groupBy(requests, ({ pod }) => pod),
+  failures: Map.groupBy(failures, ({ pod }) => pod),
+});
 
 /**
  * Removes the requests that an earlier job has counted, and records how far this job is ahead. Pods are compared by
@@ -67,39 +80,41 @@ export const withoutRequestsCountedAhead = (
   poll: PollIncrements,
 ): PollIncrements & Pick<MetricState, 'directScrapeSums'> => {
   if (metric.directScrapeSums === undefined && sample.hasDirectScrape !== true) return poll;
-  const groups = groupSeriesByRole(sample);
-  const seriesByPod = groups.map(({ series }) => Map.groupBy(series, ({ pod }) => pod));
-  const incrementsByPod = poll.increments.map((increments) => Map.groupBy(increments, ({ pod }) => pod));
+  const seriesByPod = groupCountersByPod(groupSeriesByRole(sample));
+  const incrementsByPod = groupCountersByPod(poll.increments);
   const cursors = { ...poll.cursors };
   const countedAhead = new Map(Object.entries(metric.directScrapeSums ?? {}));
-  const fractionsByRoleAndPod = new Map<string, ReadonlyMap<Ms, number>>();
-  for (const pod of seriesByPod[0]?.keys() ?? []) {
+  const fractions: Record<keyof RequestCounts, RemainingFractions> = { requests: new Map(), failures: new Map() };
+  for (const pod of seriesByPod.requests.keys()) {
     const podKey = toPodKey(sample.version, pod);
     const earlierCounters = findEarlierJobCounters(metric, sample.version, pod);
-    const counters = { requests: 0, failures: 0 };
+    const countedValues = { requests: 0, failures: 0 };
     let isAhead = sample.hasDirectScrape === true;
-    for (const [index, { role }] of groups.entries()) {
-      if (role !== 'requests' && role !== 'failures') continue;
-      const increments = incrementsByPod[index]?.get(pod) ?? [];
-      const [latest, added] = [sumLatestValues(seriesByPod[index]?.get(pod) ?? []), sumIncrements(increments)];
+    for (const role of ['requests', 'failures'] as const) {
+      const increments = incrementsByPod[role].get(pod) ?? [];
+      const increase = sumIncrements(increments);
+      const latestValue = sumLatestValues(seriesByPod[role].get(pod) ?? []);
+      const startValue = latestValue - increase;
+      // The overlap is how far the earlier job had counted beyond this poll's start. It may take several polls to pass.
       const key = `overlap|${role}|${podKey}`;
-      const overlap = earlierCounters === null ? (cursors[key]?.[1] ?? 0) : earlierCounters[role] - (latest - added);
-      fractionsByRoleAndPod.set(`${role}|${pod}`, listRemainingFractions(increments, overlap));
-      counters[role] = latest + Math.max(0, overlap - added);
-      isAhead ||= overlap > added;
-      if (overlap > added) cursors[key] = [0, overlap - added];
+      const overlap = earlierCounters === null ? (cursors[key]?.[1] ?? 0) : earlierCounters[role] - startValue;
+      const remainingOverlap = Math.max(0, overlap - increase);
+      fractions[role].set(pod, listRemainingFractions(increments, overlap));
+      countedValues[role] = latestValue + remainingOverlap;
+      isAhead ||= remainingOverlap > 0;
+      if (remainingOverlap > 0) cursors[key] = [0, remainingOverlap];
       else delete cursors[key];
     }
+    // Deleting the pod first moves it to the end, so that the pods that were read last are saved.
     countedAhead.delete(podKey);
-    if (isAhead) countedAhead.set(podKey, counters);
+    if (isAhead) countedAhead.set(podKey, countedValues);
   }
-  const increments = poll.increments.map((groupIncrements, index) => {
+  const increments = {
+    requests: scaleIncrements(poll.increments.requests, fractions.requests),
+    failures: scaleIncrements(poll.increments.failures, fractions.failures),
     // A histogram's buckets and sums lose the same fraction as its requests.
-    const role = groups[index]?.role === 'failures' ? 'failures' : 'requests';
-    return groupIncrements.map((increment) => {
-      const fraction = fractionsByRoleAndPod.get(`${role}|${increment.pod}`)?.get(increment.to);
-      return fraction === undefined ? increment : { ...increment, amount: fraction * increment.amount };
-    });
-  });
+    buckets: scaleIncrements(poll.increments.buckets, fractions.requests),
+    sums: scaleIncrements(poll.increments.sums, fractions.requests),
+  };
   return { increments, cursors, directScrapeSums: Object.fromEntries([...countedAhead].slice(-MAX_SAVED_PODS)) };
 };

@@ -2,15 +2,18 @@ import type { RequestCounts, UserCounts } from '../../../base/model/evidence.ts'
 import type { MetricState, SuspectedCounterReset } from '../../../base/model/metric.ts';
 import type { VersionStatus } from '../../../base/model/observation.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
-import type { Sample, Series } from '../../../base/model/sample.ts';
+import type { Series } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { addRequestCounts } from '../statistics/evidence.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
-import { withoutRequestsCountedAhead, withZeroStartOfSeriesCountedAhead } from './counted-ahead.ts';
+import {
+  type PollIncrements,
+  withoutRequestsCountedAhead,
+  withZeroStartOfSeriesCountedAhead,
+} from './counted-ahead.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';
-import type { Increment } from './increments.ts';
 import {
   type CounterDecrease,
   type CounterDecreasesByPod,
@@ -21,19 +24,28 @@ import {
   extractCounterIncrements,
   findCounterDrops,
   getPodFirstSeenTime,
+  type Increment,
+  listSeenPods,
   resumeRestartedCounters,
-  sumIncrements,
 } from './increments.ts';
 import { groupByPod } from './intervals.ts';
 import type { NewSeriesOptions } from './new-series.ts';
 import { getLastPointTime } from './new-series.ts';
 import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
-import { type CounterSample, groupSeriesByRole, mergeIncrementsByScrape, type SeriesGroup } from './scrape-counts.ts';
+import {
+  type CounterSample,
+  groupSeriesByRole,
+  type ListsByRole,
+  mergeIncrementsByScrape,
+  SERIES_ROLES,
+  type SeriesRole,
+} from './scrape-counts.ts';
 import type { StableUpdateWindow } from './stable-update.ts';
 
 /** One version's counts from a single poll. */
-export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
+export interface PollCounts {
   readonly cursors: Cursors;
+  readonly directScrapeSums: MetricState['directScrapeSums'];
   readonly suspectedResets: readonly SuspectedCounterReset[];
   readonly restartFingerprints: MetricState['restartFingerprints'];
   /**
@@ -113,90 +125,69 @@ export const countVersionRequests = (
 ): PollCounts => {
   const { version, countFrom, stepSince = countFrom, analysedSince = countFrom, latencyBounds, signals } = options;
   const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, countFrom);
-  const groups = groupSeriesByRole(sample);
-  const decreasesByPod = classifyCounterDecreases(metric, groups, options);
-  let extractedUntil = metric.cursors;
-  const extracted = groups.map(({ role, series }) => {
-    const own = { ...options, keyPrefix: `${role}|${version}`, podKeyPrefix: `pod|${version}`, decreasesByPod };
-    const result = extractCounterIncrements(resumeRestartedCounters(extractedUntil, series, own), series, own);
-    extractedUntil = result.cursors;
-    return result;
-  });
-  const poll = { increments: extracted.map((group) => group.increments), cursors: extractedUntil };
-  const { increments, ...progress } = withoutRequestsCountedAhead(metric, sample, poll);
+  const { generatedRequests } = sample;
+  const isHistogram = sample.kind === 'buckets';
+  const series = groupSeriesByRole(sample);
+  const decreasesByPod = classifyCounterDecreases(metric, series, options);
+  const { firstValues, ...extracted } = extractIncrementsByRole(metric.cursors, series, decreasesByPod, options);
+  const uncounted = withoutRequestsCountedAhead(metric, sample, extracted);
+
   const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
-  const converted = mergeIncrementsByScrape(sample, increments, { latencyBounds, signals, listedRoutes });
-  const { generatedRequests, kind } = sample;
-  const series = groups[0]?.series ?? [];
-  const load = {
-    version,
-    signals,
-    generatedRequests: generatedRequests ?? [],
-    series,
-    isHistogram: kind === 'buckets',
-  };
-  const users = withoutGeneratedLoad(withRawRequests(converted.readings, increments[0] ?? []), progress.cursors, load);
-  const { readings, cursors, assumedScrapes } = withoutProbeRequests(users.readings, users.cursors, options);
-  const scrapes = listLatestScrapeTimes(series, options.scrapeMs);
+  const merged = mergeIncrementsByScrape(uncounted.increments, { isHistogram, latencyBounds, signals, listedRoutes });
+  const load = { version, signals, isHistogram, generatedRequests: generatedRequests ?? [], series: series.requests };
+  const noLoad = withoutGeneratedLoad(merged.readings, uncounted.cursors, load);
+  const { readings, cursors, assumedScrapes } = withoutProbeRequests(noLoad.readings, noLoad.cursors, options);
+
   // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
   // left out if they may come from the `load` input's generated requests.
-  const [started = 0, failed = 0] = extracted.map((group) => group.sumOfFirstValues);
   let totals = sumUserCounts(readings);
-  if (signals === undefined && generatedRequests === undefined)
-    totals = addRequestCounts(totals, { requests: started, failures: kind === 'counters' ? failed : 0 });
+  if (signals === undefined && generatedRequests === undefined) totals = addRequestCounts(totals, firstValues);
+  const scrapeTimes = listLatestScrapeTimes(series.requests, options.scrapeMs);
+  const gapOptions = { keyPrefix: `requests|${version}`, decreasesByPod };
   return {
-    ...progress,
     cursors,
-    suspectedResets: trackUnexplainedCounterDrops(metric, decreasesByPod, options),
+    directScrapeSums: uncounted.directScrapeSums,
+    suspectedResets: trackPendingDecreases(metric.suspectedResets, decreasesByPod, options),
     restartFingerprints: recordContainerInstanceAfterReset(metric, decreasesByPod, options),
     readings,
     analysedReadings: readings.filter((each) => each.to > analysedSince && shouldAnalyseScrape(each, cursors, options)),
-    listedRoutes: converted.routes,
+    listedRoutes: merged.routes,
     stepCounts: sumUserCounts(readings.filter(({ to }) => to > stepSince)),
     totals,
     assumedScrapes,
-    scrapedPodCount: scrapes.length,
-    scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
-    hasUnreadFirstValues: started > 0,
-    counterGap: detectCountingGap(metric.cursors, cursors, series, {
-      keyPrefix: `requests|${version}`,
-      decreasesByPod,
-    }),
-    podsWithCounterDrop: listPodsWithDecrease(decreasesByPod, 'drop'),
+    scrapedPodCount: scrapeTimes.length,
+    scrapedUntil: scrapeTimes.length === 0 ? null : Math.min(...scrapeTimes),
+    hasUnreadFirstValues: firstValues.requests > 0,
+    counterGap: detectCountingGap(metric.cursors, cursors, series.requests, gapOptions),
+    podsWithCounterDrop: listPodsWithDecrease(decreasesByPod, 'unexplained'),
   };
 };
 
-const withRawRequests = (
-  readings: readonly ScrapeReading[],
-  increments: readonly Increment[],
-): readonly ScrapeReading[] => {
-  const toKey = ({ pod, to }: Pick<ScrapeReading, 'pod' | 'to'>): string => `${to} ${pod}`;
-  const incrementsByScrape = Map.groupBy(increments, toKey);
-  return readings.map((reading) => ({
-    ...reading,
-    rawRequests: sumIncrements(incrementsByScrape.get(toKey(reading)) ?? []),
-  }));
+/** Extracts the increments of all of a version's series. `firstValues` sums the values that new series began with. */
+const extractIncrementsByRole = (
+  before: Cursors,
+  series: ListsByRole<Series>,
+  decreasesByPod: CounterDecreasesByPod,
+  options: CountingOptions,
+): PollIncrements & { readonly firstValues: RequestCounts } => {
+  const { version } = options;
+  const increments: Record<SeriesRole, readonly Increment[]> = { requests: [], failures: [], buckets: [], sums: [] };
+  const firstValues = { requests: 0, failures: 0 };
+  let cursors = before;
+  for (const role of SERIES_ROLES) {
+    if (series[role].length === 0) continue;
+    const roleOptions = { ...options, keyPrefix: `${role}|${version}`, podKeyPrefix: `pod|${version}`, decreasesByPod };
+    cursors = resumeRestartedCounters(cursors, series[role], roleOptions);
+    const extracted = extractCounterIncrements(cursors, series[role], roleOptions);
+    cursors = extracted.cursors;
+    increments[role] = extracted.increments;
+    if (role === 'requests' || role === 'failures') firstValues[role] = extracted.sumOfFirstValues;
+  }
+  return { increments, cursors, firstValues };
 };
 
 const listPodsWithDecrease = (decreases: CounterDecreasesByPod, kind: CounterDecrease): readonly string[] =>
   [...decreases].flatMap(([pod, decrease]) => (decrease === kind ? [pod] : []));
-
-/**
- * Forgets the last processed point of each deleted series, unless it is newer than the deletion. `ends` maps series ids
- * to end times.
- */
-export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
-  if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
-  const remaining = { ...cursors };
-  for (const { role, series } of groupSeriesByRole(sample)) {
-    for (const { id } of series) {
-      const key = `${role}|${sample.version}|${id}`;
-      const end = ends.get(role === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
-      if (end !== undefined && (remaining[key]?.[0] ?? end) <= end) delete remaining[key];
-    }
-  }
-  return remaining;
-};
 
 /**
  * Sums the requests and failures of several scrape intervals. For a latency metric, `stream` is the index of the
@@ -216,35 +207,39 @@ export const sumUserCounts = (readings: readonly ScrapeReading[], stream = 0): U
   return probes.length === 0 ? counts : { ...counts, assumedProbes: sumScrapedCounts(probes, stream) };
 };
 
+/** Finds the pods whose counters have decreased since the last poll, and the cause for each. */
 const classifyCounterDecreases = (
   metric: MetricState,
-  groups: readonly SeriesGroup[],
+  series: ListsByRole<Series>,
   options: CountingOptions,
 ): CounterDecreasesByPod => {
   const { version, countFrom, mayRouterResetCounters, scrapeMs } = options;
-  const counters = groups.filter(({ role }) => role !== 'sums');
-  const drops = counters.flatMap(({ role, series }) =>
-    findCounterDrops(metric.cursors, series, { keyPrefix: `${role}|${version}`, countFrom }),
+  const counterRoles = SERIES_ROLES.filter((role) => role !== 'sums');
+  const drops = counterRoles.flatMap((role) =>
+    findCounterDrops(metric.cursors, series[role], { keyPrefix: `${role}|${version}`, countFrom }),
   );
   const decreases = new Map<string, CounterDecrease>();
-  for (const [pod, own] of Map.groupBy(drops, (drop) => drop.pod)) {
-    const series = counters.flatMap((group) => group.series.filter((each) => (each.pod ?? '') === pod));
-    const isReset = mayRouterResetCounters && isResetByRouter(series, own, scrapeMs);
-    decreases.set(pod, isReset ? 'reset' : classifyPodDecrease(metric, pod, own, options));
+  for (const [pod, podDrops] of Map.groupBy(drops, (drop) => drop.pod)) {
+    const podSeries = counterRoles.flatMap((role) => series[role].filter((each) => (each.pod ?? '') === pod));
+    if (mayRouterResetCounters && isResetByRouter(podSeries, podDrops, scrapeMs)) decreases.set(pod, 'reset-to-zero');
+    else decreases.set(pod, explainDecreaseByPodStatus(metric, pod, podDrops, options));
   }
   return decreases;
 };
 
 /**
  * A router deletes all counters of a version together, and each returns with its next request. So either the counter
- * that dropped has missed a scrape, or it has dropped far and no larger one is left. Prometheus replicas that disagree cause neither.
+ * that dropped has missed a scrape, or it has dropped far and no larger one is left. Prometheus replicas that disagree
+ * cause neither.
  */
 const isResetByRouter = (series: readonly Series[], drops: readonly CounterDrop[], scrapeMs: Ms): boolean => {
-  if (drops.some(({ gapMs }) => gapMs > 1.5 * scrapeMs)) return true;
-  const [largestDropped, lastScrapeAt] = [maxBy(drops, ({ valueBefore }) => valueBefore), getLastPointTime(series)];
-  const isGone = ([at, value]: readonly [Ms, number]): boolean =>
-    value <= largestDropped || lastScrapeAt - at > scrapeMs / 2;
-  return hasDroppedByHalf(drops) && series.flatMap(({ points }) => points.slice(-1)).every(isGone);
+  const hasMissedScrape = drops.some(({ gapMs }) => gapMs > 1.5 * scrapeMs);
+  if (hasMissedScrape) return true;
+  const largestDropped = maxBy(drops, ({ valueBefore }) => valueBefore);
+  const lastScrapeAt = getLastPointTime(series);
+  const lastPoints = series.flatMap(({ points }) => points.slice(-1));
+  const currentPoints = lastPoints.filter(([at]) => lastScrapeAt - at <= scrapeMs / 2);
+  return hasDroppedByHalf(drops) && currentPoints.every(([, value]) => value <= largestDropped);
 };
 
 /**
@@ -261,9 +256,11 @@ const listLatestScrapeTimes = (series: readonly Series[], scrapeMs: Ms): readonl
 /** A scrape is not analysed during `ignore-first`, nor if it may include requests to stable's old version. */
 const shouldAnalyseScrape = ({ pod, from, to }: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean => {
   const { version, ignoreFirstMs, stableUpdate } = options;
-  const firstSeenAt = getPodFirstSeenTime(cursors, `pod|${version}`, pod) ?? 0;
+  const firstSeenAt = getPodFirstSeenTime(cursors, version, pod) ?? 0;
   if (ignoreFirstMs > 0 && to <= firstSeenAt + ignoreFirstMs) return false;
-  return stableUpdate == null || from >= stableUpdate.to || (pod !== null && firstSeenAt > stableUpdate.from);
+  if (stableUpdate == null) return true;
+  const isUpdatedPod = pod !== null && firstSeenAt > stableUpdate.from;
+  return isUpdatedPod || from >= stableUpdate.to;
 };
 
 /**
@@ -271,10 +268,9 @@ const shouldAnalyseScrape = ({ pod, from, to }: ScrapeReading, cursors: Cursors,
  * pod is ready before its metrics can show a failure.
  */
 export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
-  const listCursorTimes = (scope: string): readonly Ms[] =>
-    Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(`${scope}|canary|`) ? [at] : []));
-  const newest = listCursorTimes('requests').reduce((latest, at) => Math.max(latest, at), 0);
-  return listCursorTimes('pod').filter((since) => since < newest).length;
+  const requestCursors = Object.entries(cursors).filter(([key]) => key.startsWith('requests|canary|'));
+  const lastScrapeAt = maxBy(requestCursors, ([, [at]]) => at);
+  return listSeenPods(cursors, 'canary').filter(({ firstSeenAt }) => firstSeenAt < lastScrapeAt).length;
 };
 
 /**
@@ -285,43 +281,42 @@ const hasDroppedByHalf = (drops: readonly CounterDrop[]): boolean =>
   2 * sumBy(drops, ({ valueAfter }) => valueAfter) < sumBy(drops, ({ valueBefore }) => valueBefore);
 
 /**
- * Classifies why a pod's counter decreased. A restart can only be confirmed by a pod status that was read after the
- * decrease.
+ * Decides whether a restart explains why a pod's counters decreased. A restart can only be confirmed by a pod status
+ * that was read after the decrease was first noticed, so the cause is pending until then.
  */
-const classifyPodDecrease = (
-  metric: MetricState,
+const explainDecreaseByPodStatus = (
+  { suspectedResets, restartFingerprints }: MetricState,
   pod: string,
-  drops: CounterDrop[],
-  options: CountingOptions,
+  drops: readonly CounterDrop[],
+  { version, podStatus, podStatusAt }: CountingOptions,
 ): CounterDecrease => {
-  const { version, podStatus, podStatusAt } = options;
-  const doubt = metric.suspectedResets.find((candidate) => candidate.pod === pod && candidate.version === version);
-  if (doubt === undefined || podStatus?.restartFingerprints == null || podStatusAt <= doubt.since) return 'wait';
-  const [life, countedLife] = [
-    findContainerLife(podStatus, pod),
-    metric.restartFingerprints[buildVersionPodKey(version, pod)],
-  ];
-  if (hasDroppedByHalf(drops) && life !== undefined && countedLife !== undefined && life !== countedLife)
-    return 'reset';
-  return drops.some(({ hasSustainedDrop }) => hasSustainedDrop) ? 'restart' : 'drop';
+  const noticedAt = findNoticeTime(suspectedResets, version, pod);
+  if (noticedAt === undefined || podStatus?.restartFingerprints == null || podStatusAt <= noticedAt) return 'pending';
+  const running = findContainerInstance(podStatus, pod);
+  const counted = restartFingerprints[buildVersionPodKey(version, pod)];
+  const hasContainerRestarted = running !== undefined && counted !== undefined && running !== counted;
+  if (hasContainerRestarted && hasDroppedByHalf(drops)) return 'reset-to-zero';
+  return drops.some(({ hasSustainedDrop }) => hasSustainedDrop) ? 'process-restart' : 'unexplained';
 };
 
-const findContainerLife = (status: VersionStatus | null, pod: string): string | undefined =>
+const findNoticeTime = (resets: readonly SuspectedCounterReset[], version: VersionRole, pod: string): Ms | undefined =>
+  resets.find((reset) => reset.version === version && reset.pod === pod)?.since;
+
+const findContainerInstance = (status: VersionStatus | null, pod: string): string | undefined =>
   Object.hasOwn(status?.restartFingerprints ?? {}, pod) ? status?.restartFingerprints?.[pod] : undefined;
 
 const buildVersionPodKey = (version: VersionRole, pod: string): string => `${version}|${pod}`;
 
-const trackUnexplainedCounterDrops = (
-  metric: MetricState,
+/** Lists the decreases that wait for a newer pod status, each with the time at which it was first noticed. */
+const trackPendingDecreases = (
+  before: readonly SuspectedCounterReset[],
   decreases: CounterDecreasesByPod,
   { version, now }: CountingOptions,
 ): readonly SuspectedCounterReset[] => {
-  const others = metric.suspectedResets.filter((reset) => reset.version !== version);
-  const own = listPodsWithDecrease(decreases, 'wait').map((pod) => {
-    const since = metric.suspectedResets.find((reset) => reset.version === version && reset.pod === pod)?.since;
-    return { version, pod, since: since ?? now };
-  });
-  return [...others, ...own];
+  const pending = before.filter((reset) => reset.version !== version);
+  for (const pod of listPodsWithDecrease(decreases, 'pending'))
+    pending.push({ version, pod, since: findNoticeTime(before, version, pod) ?? now });
+  return pending;
 };
 
 /**
@@ -333,13 +328,15 @@ const recordContainerInstanceAfterReset = (
   decreases: CounterDecreasesByPod,
   { version, podStatus }: CountingOptions,
 ): MetricState['restartFingerprints'] => {
-  const lives = { ...metric.restartFingerprints };
+  const instances = { ...metric.restartFingerprints };
   for (const [pod, decrease] of decreases) {
-    const [key, life] = [buildVersionPodKey(version, pod), findContainerLife(podStatus, pod)];
-    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && lives[key] === undefined);
-    if (shouldRecord && life !== undefined) lives[key] = life;
+    const instance = findContainerInstance(podStatus, pod);
+    if (instance === undefined) continue;
+    const key = buildVersionPodKey(version, pod);
+    if (decrease === 'reset-to-zero') instances[key] = instance;
+    if (decrease === 'unexplained') instances[key] ??= instance;
   }
-  return lives;
+  return instances;
 };
 
 /**
@@ -353,11 +350,11 @@ export const recordContainers = (
   restartFingerprints: VersionStatus['restartFingerprints'],
 ): MetricState => {
   if (restartFingerprints === null || metric.streams.length === 0) return metric;
-  const lives = { ...metric.restartFingerprints };
-  for (const [pod, life] of Object.entries(restartFingerprints)) {
+  const instances = { ...metric.restartFingerprints };
+  for (const [pod, instance] of Object.entries(restartFingerprints)) {
     const key = buildVersionPodKey(version, pod);
-    if (lives[key] === undefined || getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) === null)
-      lives[key] = life;
+    const wereCountersRead = getPodFirstSeenTime(metric.cursors, version, pod) !== null;
+    if (instances[key] === undefined || !wereCountersRead) instances[key] = instance;
   }
-  return { ...metric, restartFingerprints: lives };
+  return { ...metric, restartFingerprints: instances };
 };

@@ -25,11 +25,13 @@ export const getDirectScrapeInterval = ({ phase, analysis }: Rollout, isWeightNe
  * Counts the scrapes of each pod. If the action scrapes the pods directly, each scrape counts only as its fraction of
  * the metrics provider's interval, `scrapeMs`. Otherwise a version would look drained after one quiet second.
  */
-export const countScrapesPerPod = (readings: readonly ScrapeReading[], scrapeMs: Ms | null): readonly number[] =>
-  [...Map.groupBy(readings, ({ pod }) => pod ?? '').values()].map((podReadings) => {
-    const scrapes = [...Map.groupBy(podReadings, ({ to }) => to)];
-    if (scrapeMs === null) return scrapes.length;
-    const spans = scrapes.map(([to, scrapeReadings]) => to - Math.max(...scrapeReadings.map(({ from }) => from)));
+export const countScrapesPerPod = (readings: readonly ScrapeReading[], scrapeMs: Ms | null): readonly number[] => {
+  const counts: number[] = [];
+  for (const podReadings of Map.groupBy(readings, ({ pod }) => pod ?? '').values()) {
+    const scrapes = [...Map.groupBy(podReadings, ({ to }) => to).values()];
+    const durations = scrapes.map((scrape) => Math.min(...scrape.map(({ from, to }) => to - from)));
     // The 5% margin allows for scrapes that arrive slightly early.
-    return sumBy(spans, (ms) => Math.min(1, (1.05 * ms) / scrapeMs));
-  });
+    counts.push(sumBy(durations, (ms) => (scrapeMs === null ? 1 : Math.min(1, (1.05 * ms) / scrapeMs))));
+  }
+  return counts;
+};

@@ -7,7 +7,7 @@ import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { forgetDeletedSeries } from './counting.ts';
+import type { Cursors } from './increments.ts';
 import type { SampleLookup } from './metric-state.ts';
 import {
   filterSampleSeries,
@@ -17,6 +17,7 @@ import {
   wasPodScrapedBetween,
   withAppPodNames,
 } from './new-series.ts';
+import { groupSeriesByRole, parseBucketId, SERIES_ROLES } from './scrape-counts.ts';
 
 /** A series without a point for this many scrape intervals has missed a scrape. */
 const MAX_SCRAPE_GAP_INTERVALS = 1.5;
@@ -76,29 +77,47 @@ const listCounterSeries = (sample: Sample): readonly Series[] => {
   return sample.kind === 'buckets' ? sample.buckets : [];
 };
 
-const findDeletedSeriesEnd = ({ pod, points }: Series, newest: Ms, context: ScrapeContext): Ms | null => {
+/** Returns the time of a series' last point from before this rollout, if the router has deleted the series since. */
+const findDeletedSeriesEnd = ({ pod, points }: Series, newestScrapeAt: Ms, context: ScrapeContext): Ms | null => {
   const { version, firstStepAt, scrapeMs, requestSeries } = context;
-  const atStart = points.findLast(([at]) => at <= firstStepAt);
-  if (atStart === undefined) return null;
+  const maxGapMs = MAX_SCRAPE_GAP_INTERVALS * scrapeMs;
+  const oldPoint = points.findLast(([at]) => at <= firstStepAt);
+  if (oldPoint === undefined) return null;
+  const [oldAt, oldValue] = oldPoint;
   // Traefik exports a deleted series for one more scrape, and that scrape may come just after the rollout's start.
-  const repeated = points.find(
-    ([at, value]) => at > firstStepAt && at - atStart[0] <= MAX_SCRAPE_GAP_INTERVALS * scrapeMs && value === atStart[1],
-  );
-  const [lastAt, lastValue] = repeated ?? atStart;
-  const next = points.find(([at]) => at > lastAt);
-  if (next === undefined) return newest - lastAt > MAX_SCRAPE_GAP_INTERVALS * scrapeMs ? lastAt : null;
+  const repeatedPoint = points.find(([at, value]) => at > firstStepAt && at - oldAt <= maxGapMs && value === oldValue);
+  const [endAt] = repeatedPoint ?? oldPoint;
+  const nextPoint = points.find(([at]) => at > endAt);
+  if (nextPoint === undefined) return newestScrapeAt - endAt > maxGapMs ? endAt : null;
 
-  const hasFallen = next[1] < lastValue;
+  const [nextAt, nextValue] = nextPoint;
+  const hasFallen = nextValue < oldValue;
   const wasAbsent =
-    next[0] - lastAt > MAX_SCRAPE_GAP_INTERVALS * scrapeMs &&
-    wasPodScrapedBetween(requestSeries, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
+    nextAt - endAt > maxGapMs && wasPodScrapedBetween(requestSeries, pod, endAt + scrapeMs / 2, nextAt - scrapeMs / 2);
   // With a Traefik IngressRoute, stable's series get another name while a canary exists, so they can be deleted too.
   // Stable needs stronger proof of a deletion than the canary, because its counters can be days old. Counting one of
   // them from 0 by mistake would distort the comparison.
   const wasDeleted = version === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
-  return wasDeleted ? lastAt : null;
+  return wasDeleted ? endAt : null;
 };
 
+/** Forgets the last processed point of each deleted series, unless it is newer than the deletion. */
+const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
+  if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
+  const series = groupSeriesByRole(sample);
+  const remaining = { ...cursors };
+  for (const role of SERIES_ROLES) {
+    for (const { id } of series[role]) {
+      const key = `${role}|${sample.version}|${id}`;
+      const endAt = ends.get(role === 'buckets' ? parseBucketId(id).histogramId : id);
+      const processedAt = cursors[key]?.[0];
+      if (endAt !== undefined && processedAt !== undefined && processedAt <= endAt) delete remaining[key];
+    }
+  }
+  return remaining;
+};
+
+/** Removes each deleted series' points up to its end. A sample that has no requests left becomes one without data. */
 const removeDeletedSeriesPoints = (sample: Sample, ends: ReadonlyMap<string, Ms>): Sample => {
   const trimmed = mapSampleSeries(sample, (series) => {
     const end = ends.get(series.id);

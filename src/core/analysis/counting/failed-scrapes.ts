@@ -3,6 +3,7 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { listSeenPods } from './increments.ts';
 
 /**
  * Returns the time of each canary target's last recent scrape, by pod. Pods with large responses are scraped in turn,
@@ -13,7 +14,8 @@ export const listLastCanaryScrapes = ({ plan }: Rollout, { recentScrapes }: Metr
   const lastScrapes = new Map<string | null, Ms>();
   for (const [pod, scrapes] of scrapesByPod) {
     const { from = 0, to = 0 } = scrapes.at(-1) ?? {};
-    lastScrapes.set(pod, to + Math.max(0, to - from - plan.timings.counterIntervalMs));
+    const delayMs = Math.max(0, to - from - plan.timings.counterIntervalMs);
+    lastScrapes.set(pod, to + delayMs);
   }
   return lastScrapes;
 };
@@ -27,23 +29,23 @@ export const getNewestScrapeTime = ({ recentScrapes }: MetricState): Ms =>
  */
 export const countUnscrapedCanaryPods = (rollout: Rollout, metric: MetricState, periodMs: Ms): number => {
   const { plan, observation } = rollout;
-  const keyPrefix = 'pod|canary|';
-  const since = getNewestScrapeTime(metric) - periodMs;
+  const periodStart = getNewestScrapeTime(metric) - periodMs;
   const lastScrapes = listLastCanaryScrapes(rollout, metric);
-  const knownPods = Object.entries(metric.cursors)
-    .filter(([key]) => key.startsWith(`${keyPrefix}${plan.target.canaryDeployment}-`))
-    .map(([key, [firstScrapeAt]]) => ({ name: key.slice(keyPrefix.length), firstScrapeAt }));
   // Older scrapes have been forgotten, and a recheck may have cleared all of them.
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   const rememberedSince = Math.min(canary[0]?.from ?? Infinity, stable[0]?.from ?? Infinity);
-  const unscrapedPods = knownPods.filter(
-    ({ name, firstScrapeAt }) =>
-      (lastScrapes.get(name) ?? Math.max(rememberedSince, firstScrapeAt + plan.analysis.ignoreFirstMs)) < since,
-  );
-  const { ready = 0, restartFingerprints = null } = observation?.canary ?? {};
-  if (restartFingerprints !== null)
-    return unscrapedPods.filter(({ name }) => Object.hasOwn(restartFingerprints, name)).length;
-  return Math.max(0, unscrapedPods.length - Math.max(0, knownPods.length - ready));
+  const podPrefix = `${plan.target.canaryDeployment}-`;
+  const seenPods = listSeenPods(metric.cursors, 'canary').filter(({ name }) => name.startsWith(podPrefix));
+  const unscrapedPods = seenPods.filter(({ name, firstSeenAt }) => {
+    const scrapesExpectedSince = Math.max(rememberedSince, firstSeenAt + plan.analysis.ignoreFirstMs);
+    return (lastScrapes.get(name) ?? scrapesExpectedSince) < periodStart;
+  });
+
+  const { ready = 0, restartFingerprints: livePods = null } = observation?.canary ?? {};
+  if (livePods !== null) return unscrapedPods.filter(({ name }) => Object.hasOwn(livePods, name)).length;
+  // Without the pods' names, all pods beyond the number of ready ones are taken to be deleted.
+  const deletedPodCount = Math.max(0, seenPods.length - ready);
+  return Math.max(0, unscrapedPods.length - deletedPodCount);
 };
 
 /** Returns how long a pod's scrapes must fail to be more than a hiccup. Recent scrapes are kept for longer than this. */

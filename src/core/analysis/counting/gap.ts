@@ -10,13 +10,16 @@ import { listRequestSeries } from './new-series.ts';
 
 /** Marks the time since a saved metric's last sample as uncounted, unless the canary had no users in it. */
 export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
-  const { traffic, stage, record, promotion } = saved;
-  const { savedAt } = saved.effects;
+  const { traffic, stage, record, promotion, effects } = saved;
+  const countsRequests = metric.streams.length > 0;
   const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metricsMode !== 'off';
-  if (metric.streams.length === 0 || !(mayBeDraining || doesCanaryServeUsers(saved, traffic.desired))) return metric;
+  const mayHaveHadUsers = mayBeDraining || doesCanaryServeUsers(saved, traffic.desired);
+  if (!countsRequests || !mayHaveHadUsers) return metric;
   const findGapStart = (version: VersionRole): Ms => {
-    const firstUncountedAt = metric.total[version].requests > 0 ? savedAt : (record.steps.at(-1)?.startedAt ?? savedAt);
-    return metric.uncountedSince?.[version] ?? metric.sampledAt ?? firstUncountedAt;
+    const countedUntil = metric.uncountedSince?.[version] ?? metric.sampledAt;
+    if (countedUntil !== null) return countedUntil;
+    if (metric.total[version].requests > 0) return effects.savedAt;
+    return record.steps.at(-1)?.startedAt ?? effects.savedAt;
   };
   // Once the promotion has begun, the pods that served stable's requests are gone.
   const stable = promotion.committedAt === null ? findGapStart('stable') : null;
@@ -32,11 +35,10 @@ export const closeUncountedGap = (
   const { uncountedSince } = metric;
   const since = uncountedSince?.[version] ?? null;
   if (uncountedSince === undefined || since === null) return metric;
-  const isCovered =
-    samples === 'no-users' ||
-    samples.flatMap(listRequestSeries).some(({ points }) => (points[0]?.[0] ?? Infinity) <= since);
   const closed = { ...metric, uncountedSince: { ...uncountedSince, [version]: null } };
-  return isCovered ? closed : { ...closed, lacksHistoryBetweenJobs: true };
+  if (samples === 'no-users') return closed;
+  const reachesBack = samples.flatMap(listRequestSeries).some(({ points }) => (points[0]?.[0] ?? Infinity) <= since);
+  return reachesBack ? closed : { ...closed, lacksHistoryBetweenJobs: true };
 };
 
 /** True if the canary's totals lack requests that it served while no job ran the rollout. */

@@ -12,6 +12,7 @@ import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import type { Cursors } from './increments.ts';
 import { getLastPointTime } from './new-series.ts';
+import { createPollMemory, type PollMemory } from './poll-memory.ts';
 
 interface GeneratedLoadOptions {
   readonly version: VersionRole;
@@ -29,13 +30,8 @@ interface GeneratedLoadOptions {
 const CLOCK_SKEW_MS: Ms = 500;
 /** This many generated requests are enough to show whether a counter includes them. */
 const MIN_REQUESTS_TO_DETECT_COUNTING = 10;
-const IS_LOAD_COUNTED_KEY = 'load|counted';
-
-/**
- * Records which generated requests have been subtracted from the counters. The entries share a map with each series'
- * last processed point. They last from poll to poll, but are not saved with the rollout's state.
- */
-type PollMemory = Record<string, Cursors[string]>;
+const LOAD_COUNTED_KEY = 'load|counted';
+const LOAD_NOT_COUNTED_KEY = 'load|not-counted';
 
 /**
  * Detects whether the metric counts the requests that `load` generates, because a selector or the app may exclude their
@@ -45,24 +41,28 @@ const detectWhetherLoadIsCounted = (
   memory: PollMemory,
   { version, generatedRequests, series }: GeneratedLoadOptions,
 ): void => {
-  if (version !== 'canary' || memory[IS_LOAD_COUNTED_KEY] !== undefined) return;
-  for (const [pod, own] of Map.groupBy(series, (candidate) => candidate.pod)) {
-    const at = getLastPointTime(own);
-    const lastSent = generatedRequests.findLast((request) => request.pod === pod && request.at <= at - CLOCK_SKEW_MS);
-    const [sent, counted] = [lastSent?.sequenceNumber ?? 0, sumBy(own, ({ points }) => points.at(-1)?.[1] ?? 0)];
-    if (sent >= MIN_REQUESTS_TO_DETECT_COUNTING) memory[IS_LOAD_COUNTED_KEY] ??= [at, Number(counted > sent / 2)];
+  if (version !== 'canary' || memory.has(LOAD_COUNTED_KEY) || memory.has(LOAD_NOT_COUNTED_KEY)) return;
+  for (const [pod, podSeries] of Map.groupBy(series, (each) => each.pod)) {
+    const sentBy = getLastPointTime(podSeries) - CLOCK_SKEW_MS;
+    const lastSent = generatedRequests.findLast((request) => request.pod === pod && request.at <= sentBy);
+    const sent = lastSent?.sequenceNumber ?? 0;
+    if (sent < MIN_REQUESTS_TO_DETECT_COUNTING) continue;
+    const counted = sumBy(podSeries, ({ points }) => points.at(-1)?.[1] ?? 0);
+    memory.remember(counted > sent / 2 ? LOAD_COUNTED_KEY : LOAD_NOT_COUNTED_KEY);
+    return;
   }
 };
 
 /** Route templates such as `/orders/{id}` and `/orders/:id` match the path `/orders/7`. */
 const matchesRouteTemplate = (route: string, path: string): boolean => {
-  const [routeSegments, pathSegments] = [route.split('/'), path.split('/')];
-  return (
-    routeSegments.length === pathSegments.length &&
-    routeSegments.every((part, index) => part === pathSegments[index] || /^[{:<*#]/.test(part))
-  );
+  const routeSegments = route.split('/');
+  const pathSegments = path.split('/');
+  if (routeSegments.length !== pathSegments.length) return false;
+  const isParameter = (segment: string): boolean => /^[{:<*#]/.test(segment);
+  return routeSegments.every((segment, index) => segment === pathSegments[index] || isParameter(segment));
 };
 
+/** Lists the routes under which a path may be counted, the busiest first. If none matches, any of them may be. */
 const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly string[] => {
   const countRequests = (route: string): number => getRouteCount(counts, REQUESTS_KEY, route);
   const routes = listCountedRoutes(counts).toSorted((a, b) => countRequests(b) - countRequests(a));
@@ -70,21 +70,26 @@ const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly st
   return matchingRoutes.length > 0 ? matchingRoutes : routes;
 };
 
+/** Subtracts up to `maxRequests` requests with this status from one route of an error metric. */
 const subtractFromCounters = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string,
   status: number,
 ): ScrapeReading => {
+  const getCount = (countName: string): number => getRouteCount(reading.counts, countName, route);
+  const isFailure = status >= 500;
+  const statusName = [String(status), `${String(status)[0]}xx`].find((countName) => getCount(countName) > 0);
+  const withSameStatus = statusName === undefined ? 0 : getCount(statusName);
+  // Series without a status label only tell failures from successes.
+  const withSameOutcome = isFailure ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY);
+  const hasStatuses = Object.keys(reading.counts).some((key) => isHttpStatusOrZero(parseCountKey(key)[0]));
+  const amount = Math.max(0, Math.min(maxRequests, hasStatuses ? withSameStatus : withSameOutcome));
+  const failures = isFailure ? Math.min(amount, getCount(FAILED_KEY)) : 0;
+
   const counts = { ...reading.counts };
-  const getCount = (countName: string): number => counts[toCountKey(countName, route)] ?? 0;
-  const hasStatuses = Object.keys(counts).some((key) => isHttpStatusOrZero(parseCountKey(key)[0]));
-  const label = [String(status), `${String(status)[0]}xx`].find((countName) => getCount(countName) > 0);
-  const unlabelled = status >= 500 ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY);
-  const amount = Math.max(0, Math.min(maxRequests, hasStatuses ? getCount(label ?? '') : unlabelled));
-  const failures = status >= 500 ? Math.min(amount, getCount(FAILED_KEY)) : 0;
   counts[toCountKey(REQUESTS_KEY, route)] = getCount(REQUESTS_KEY) - amount;
-  if (label !== undefined) counts[toCountKey(label, route)] = getCount(label) - amount;
+  if (statusName !== undefined) counts[toCountKey(statusName, route)] = withSameStatus - amount;
   if (failures > 0) counts[toCountKey(FAILED_KEY, route)] = getCount(FAILED_KEY) - failures;
   const requests = reading.requests - amount;
   return { ...reading, requests, failures: reading.failures.map((count) => count - failures), counts };
@@ -95,58 +100,61 @@ const subtractFromCounters = (
  * every bucket loses the same share.
  */
 const subtractFromHistogram = (reading: ScrapeReading, maxRequests: number, route: string): ScrapeReading => {
-  const routeRequests = reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0;
+  const routeRequests = getRouteCount(reading.counts, REQUESTS_KEY, route);
   const amount = Math.min(maxRequests, routeRequests);
   if (amount <= 0) return reading;
-  const counts = Object.entries(reading.counts).map(([key, count]) => [
-    key,
-    parseCountKey(key)[1] === route ? (count * (routeRequests - amount)) / routeRequests : count,
-  ]);
+  const counts = { ...reading.counts };
+  for (const [key, count] of Object.entries(counts)) {
+    const [, countRoute] = parseCountKey(key);
+    if (countRoute === route) counts[key] = (count * (routeRequests - amount)) / routeRequests;
+  }
   const requests = reading.requests - amount;
   const failures = reading.failures.map((count) => (count * requests) / reading.requests);
-  return { ...reading, requests, failures, counts: Object.fromEntries(counts) };
+  return { ...reading, requests, failures, counts };
 };
 
+/** Subtracts the generated requests that a pod got during one scrape interval, separately for each path and status. */
 const subtractGeneratedLoadFromScrape = (
   reading: ScrapeReading,
   memory: PollMemory,
   { version, generatedRequests, isHistogram, signals }: GeneratedLoadOptions,
 ): ScrapeReading => {
-  const dropsProbes = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
+  const areProbeRoutesDropped = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
   const podRequests = generatedRequests.filter(
-    ({ pod, path }) => pod === reading.pod && !(dropsProbes && isProbeRoute(path)),
+    ({ pod, path }) => pod === reading.pod && !(areProbeRoutesDropped && isProbeRoute(path)),
   );
   let rest = reading;
-  for (const [kind, sentRequests] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
-    const key = `load|${version}|${reading.pod}|${kind}`;
-    const [subtractedUntil, debt] = memory[key] ?? [0, 0];
-    const newRequests = sentRequests.filter(
-      ({ at }) => at > Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS) && at <= reading.to + CLOCK_SKEW_MS,
-    );
-    const { path = '', status = 0 } = sentRequests[0] ?? {};
-    let toSubtract = debt + newRequests.length;
+  for (const [statusAndPath, sent] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
+    const { path = '', status = 0 } = sent[0] ?? {};
+    const key = `load|${version}|${reading.pod}|${statusAndPath}`;
+    const subtractedUntil = memory.getTime(key) ?? 0;
+    const since = Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS);
+    const newRequests = sent.filter(({ at }) => at > since && at <= reading.to + CLOCK_SKEW_MS);
+    const backlog = memory.getAmount(key) ?? 0;
+    let remaining = backlog + newRequests.length;
     for (const route of listRoutesForPath(rest, path)) {
-      const next = isHistogram
-        ? subtractFromHistogram(rest, toSubtract, route)
-        : subtractFromCounters(rest, toSubtract, route, status);
-      [toSubtract, rest] = [toSubtract - (rest.requests - next.requests), next];
+      const requestsBefore = rest.requests;
+      if (isHistogram) rest = subtractFromHistogram(rest, remaining, route);
+      else rest = subtractFromCounters(rest, remaining, route, status);
+      remaining -= requestsBefore - rest.requests;
     }
     // Requests that were sent close to the scrape time may only appear in the next scrape.
-    const possiblyLateCount = sentRequests.filter(({ at }) => Math.abs(at - reading.to) <= 2 * CLOCK_SKEW_MS).length;
-    memory[key] = [Math.max(subtractedUntil, newRequests.at(-1)?.at ?? 0), Math.min(toSubtract, possiblyLateCount)];
+    const possiblyLate = sent.filter(({ at }) => Math.abs(at - reading.to) <= 2 * CLOCK_SKEW_MS).length;
+    memory.remember(key, { at: newRequests.at(-1)?.at ?? subtractedUntil, amount: Math.min(remaining, possiblyLate) });
   }
   return rest;
 };
 
+/** Subtracts the generated requests from each scrape, unless the canary has shown that the metric leaves them out. */
 export const withoutGeneratedLoad = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,
   options: GeneratedLoadOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors } => {
   if (options.generatedRequests.length === 0) return { readings, cursors };
-  const memory: PollMemory = { ...cursors };
+  const memory = createPollMemory(cursors);
   detectWhetherLoadIsCounted(memory, options);
-  const isCounted = memory[IS_LOAD_COUNTED_KEY]?.[1] !== 0;
-  const subtract = (reading: ScrapeReading) => subtractGeneratedLoadFromScrape(reading, memory, options);
-  return { readings: isCounted ? readings.map(subtract) : readings, cursors: memory };
+  if (memory.has(LOAD_NOT_COUNTED_KEY)) return { readings, cursors: memory.cursors };
+  const remaining = readings.map((reading) => subtractGeneratedLoadFromScrape(reading, memory, options));
+  return { readings: remaining, cursors: memory.cursors };
 };

@@ -1,6 +1,6 @@
 import type { Series } from '../../../base/model/sample.ts';
 import { sumBy } from '../../../base/util/sums.ts';
-import type { Ms } from '../../../base/util/units.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
 
 /** The increase of one counter between two consecutive points. */
 export interface Increment {
@@ -46,11 +46,13 @@ export interface IncrementOptions {
 }
 
 /**
- * Why a pod's counter decreased. `reset` is a container restart or a router's new counter, and `restart` is a restart
- * of something inside the container.
- * `drop` means that two Prometheus replicas disagree, and `wait` that the cause is not known yet.
+ * Why a pod's counters decreased.
+ * - `reset-to-zero`: its container restarted, or a router deleted its counters and started new ones.
+ * - `process-restart`: something inside the container restarted. Counting resumes at the first value after that.
+ * - `unexplained`: nothing shows a restart. Two Prometheus replicas may disagree.
+ * - `pending`: the pod's status has not been read since.
  */
-export type CounterDecrease = 'reset' | 'restart' | 'drop' | 'wait';
+export type CounterDecrease = 'reset-to-zero' | 'process-restart' | 'unexplained' | 'pending';
 export type CounterDecreasesByPod = ReadonlyMap<string, CounterDecrease>;
 
 /**
@@ -65,42 +67,53 @@ export type CounterDecreasesByPod = ReadonlyMap<string, CounterDecrease>;
  */
 export const extractCounterIncrements = (
   cursors: Cursors,
-  series: readonly Series[],
+  allSeries: readonly Series[],
   options: IncrementOptions,
 ): { readonly increments: readonly Increment[]; readonly sumOfFirstValues: number; readonly cursors: Cursors } => {
-  const next: Record<string, Point> = { ...cursors, ...recordNewPodsFirstSeen(cursors, series, options) };
+  const { keyPrefix, podKeyPrefix, decreasesByPod, countFrom, scrapeMs } = options;
+  const next: Record<string, Point> = { ...cursors, ...recordNewPodsFirstSeen(cursors, allSeries, options) };
   const increments: Increment[] = [];
   let sumOfFirstValues = 0;
-  for (const currentSeries of series) {
-    const { id, pod, points: allPoints } = currentSeries;
-    const key = `${options.keyPrefix}|${id}`;
-    const decrease = options.decreasesByPod.get(pod ?? '') ?? 'drop';
-    const points = decrease === 'wait' ? [] : listUnprocessedPoints(allPoints, next[key], options.countFrom);
-    const first = points[0];
+  for (const series of allSeries) {
+    const { id, pod } = series;
+    const decrease = decreasesByPod.get(pod ?? '');
+    if (decrease === 'pending') continue;
+    const key = `${keyPrefix}|${id}`;
+    const newPoints = listUnprocessedPoints(series.points, next[key], countFrom);
+    const [first] = newPoints;
     if (first === undefined) continue;
-    const startPoint =
-      next[key] ??
-      inferCounterStartOfNewSeries(currentSeries, first, options) ??
-      inferCounterStartOnKnownPod(first, next[`${options.podKeyPrefix}|${pod ?? ''}`], options.scrapeMs) ??
-      inferCounterStartOfNewPod(first, options);
-    if (startPoint === null && isSeriesNewInRollout(currentSeries, first, options)) sumOfFirstValues += first[1];
-    const from = startPoint ?? first;
-    const rest = startPoint === null ? points.slice(1) : points;
+
+    const podFirstSeenAt = next[`${podKeyPrefix}|${pod ?? ''}`]?.[0];
+    const knownStart = next[key] ?? inferZeroStart(series, first, podFirstSeenAt, options);
+    if (knownStart === null && isSeriesNewInRollout(series, first, options)) sumOfFirstValues += first[1];
+    const start = knownStart ?? first;
+    const points = knownStart === null ? newPoints.slice(1) : newPoints;
+
     const lowKey = `low|${key}`;
-    const lowSince = next[lowKey]?.[0] ?? null;
     const progress =
-      decrease === 'reset'
-        ? countIncreasesAcrossReset(from, rest)
-        : countMonotonicIncreases(from, rest, lowSince, options.scrapeMs);
-    for (const step of progress.increments) increments.push({ ...step, pod, seriesId: id });
-    next[key] = progress.lastPoint;
-    if (progress.lowSince !== null) next[lowKey] = [progress.lowSince, 0];
-    else if (lowSince !== null) delete next[lowKey];
+      decrease === 'reset-to-zero'
+        ? countIncreasesAcrossReset(start, points)
+        : countMonotonicIncreases(start, points, next[lowKey]?.[0] ?? null, scrapeMs);
+    for (const increase of progress.increases) increments.push({ ...increase, pod, seriesId: id });
+    next[key] = progress.cursor;
+    if (progress.lowSince === null) delete next[lowKey];
+    else next[lowKey] = [progress.lowSince, 0];
   }
   return { increments, sumOfFirstValues, cursors: next };
 };
 
 type Point = readonly [at: Ms, value: number];
+
+interface SeriesProgress {
+  readonly increases: readonly Pick<Increment, 'from' | 'to' | 'amount'>[];
+  /** The time of the last point, and the value up to which the counter has been counted. */
+  readonly cursor: Point;
+  /** Since when the counter has been below that value, or null if it is not. */
+  readonly lowSince: Ms | null;
+}
+
+const isBelowPreviousPoint = ([, value]: Point, index: number, points: readonly Point[]): boolean =>
+  value < (points[index - 1]?.[1] ?? 0);
 
 /**
  * If a counter stays below its previous maximum for this long, the cause is not a lagging Prometheus replica. Either a
@@ -112,42 +125,53 @@ const MAX_LAGGING_MS: Ms = 60_000;
  * Counts only those increases of a counter that no later point takes back. Two Prometheus replicas with different
  * clocks can make one counter appear to rise and fall. The same rise would otherwise be counted repeatedly.
  */
-const countMonotonicIncreases = (from: Point, points: Series['points'], initialLowSince: Ms | null, scrapeMs: Ms) => {
-  const levels = points.map(([, value]) => value);
-  for (let index = levels.length - 2; index >= 0; index -= 1)
-    levels[index] = Math.min(levels[index] ?? 0, levels[index + 1] ?? 0);
-  const increments: Omit<Increment, 'pod' | 'seriesId'>[] = [];
-  let lastPoint = from;
+const countMonotonicIncreases = (
+  start: Point,
+  points: Series['points'],
+  initialLowSince: Ms | null,
+  scrapeMs: Ms,
+): SeriesProgress => {
+  // The lasting value of a point is the lowest value from that point on.
+  const lastingValues = points.map(([, value]) => value);
+  for (let index = points.length - 2; index >= 0; index -= 1)
+    lastingValues[index] = Math.min(lastingValues[index] ?? 0, lastingValues[index + 1] ?? 0);
+
+  const increases = [];
+  let [lastAt, countedValue] = start;
   let lowSince = initialLowSince;
   for (const [index, [at, value]] of points.entries()) {
-    const level = levels[index] ?? value;
-    const from = lowSince ?? lastPoint[0];
-    lowSince = value < lastPoint[1] ? (lowSince ?? at) : null;
-    if (level >= lastPoint[1]) {
-      increments.push({ from, to: at, amount: level - lastPoint[1] });
-      lastPoint = [at, level];
-    } else if (lowSince !== null && at - lowSince > Math.max(MAX_LAGGING_MS, 4 * scrapeMs))
-      [lastPoint, lowSince] = [[at, value], null];
-    else lastPoint = [at, lastPoint[1]];
+    const lastingValue = lastingValues[index] ?? value;
+    if (lastingValue >= countedValue) {
+      increases.push({ from: lowSince ?? lastAt, to: at, amount: lastingValue - countedValue });
+      countedValue = lastingValue;
+    }
+    lowSince = value < countedValue ? (lowSince ?? at) : null;
+    const hasRestarted = lowSince !== null && at - lowSince > Math.max(MAX_LAGGING_MS, 4 * scrapeMs);
+    if (hasRestarted) {
+      countedValue = value;
+      lowSince = null;
+    }
+    lastAt = at;
   }
-  return { increments, lastPoint, lowSince };
+  return { increases, cursor: [lastAt, countedValue], lowSince };
 };
 
 /**
  * For a counter that was reset to zero, counts the increases before the first drop and everything since the last drop.
  */
-const countIncreasesAcrossReset = (from: Point, points: Series['points']) => {
-  const allPoints = [from, ...points];
-  const dropIndexes = allPoints.flatMap(([, value], index) =>
-    value < (allPoints[index - 1]?.[1] ?? 0) ? [index] : [],
-  );
-  const [first, last] = [dropIndexes[0] ?? allPoints.length, dropIndexes.at(-1) ?? allPoints.length];
-  const increments = allPoints.flatMap(([to, value], index) => {
-    const before = allPoints[index - 1];
-    if (before === undefined || (index >= first && index < last)) return [];
-    return [{ from: before[0], to, amount: index === last ? value : value - before[1] }];
-  });
-  return { increments, lastPoint: allPoints.at(-1) ?? from, lowSince: null };
+const countIncreasesAcrossReset = (start: Point, points: Series['points']): SeriesProgress => {
+  const allPoints = [start, ...points];
+  const firstDrop = allPoints.findIndex(isBelowPreviousPoint);
+  const lastDrop = allPoints.findLastIndex(isBelowPreviousPoint);
+  const increases = [];
+  for (const [index, [to, value]] of allPoints.entries()) {
+    const previous = allPoints[index - 1];
+    const isBetweenDrops = index >= firstDrop && index < lastDrop;
+    if (previous === undefined || isBetweenDrops) continue;
+    const [from, previousValue] = previous;
+    increases.push({ from, to, amount: index === lastDrop ? value : value - previousValue });
+  }
+  return { increases, cursor: points.at(-1) ?? start, lowSince: null };
 };
 
 /**
@@ -166,13 +190,16 @@ export const detectCountingGap = (
   series: readonly Series[],
   { keyPrefix, decreasesByPod }: Pick<IncrementOptions, 'keyPrefix' | 'decreasesByPod'>,
 ): CountingGap => {
-  const gaps = series.map(({ id, pod }): CountingGap => {
+  let gap: CountingGap = 'none';
+  for (const { id, pod } of series) {
     const key = `${keyPrefix}|${id}`;
     const decrease = decreasesByPod.get(pod ?? '');
-    if (decrease === 'wait' || after[`low|${key}`] !== undefined) return 'open';
-    return decrease !== 'reset' && (after[key]?.[1] ?? 0) < (before[key]?.[1] ?? 0) ? 'lost' : 'none';
-  });
-  return gaps.find((gap) => gap === 'lost') ?? gaps.find((gap) => gap === 'open') ?? 'none';
+    const isStillLow = after[`low|${key}`] !== undefined;
+    const continuesFromLowerValue = (after[key]?.[1] ?? 0) < (before[key]?.[1] ?? 0);
+    if (decrease === 'pending' || isStillLow) gap = 'open';
+    else if (continuesFromLowerValue && decrease !== 'reset-to-zero') return 'lost';
+  }
+  return gap;
 };
 
 /** The values of a pod's counter before and after a decrease. */
@@ -197,12 +224,14 @@ export const findCounterDrops = (
     const cursor = cursors[`${keyPrefix}|${id}`];
     const newPoints = [...listUnprocessedPoints(points, cursor, countFrom)];
     if (cursor !== undefined) newPoints.unshift(cursor);
-    const index = newPoints.findIndex(([, value], at) => value < (newPoints[at - 1]?.[1] ?? 0));
-    const [before, after] = [newPoints[index - 1], newPoints[index]];
+    const dropIndex = newPoints.findIndex(isBelowPreviousPoint);
+    const before = newPoints[dropIndex - 1];
+    const after = newPoints[dropIndex];
     if (before === undefined || after === undefined) continue;
-    const [valueBefore, valueAfter, gapMs] = [before[1], after[1], after[0] - before[0]];
+    const [beforeAt, valueBefore] = before;
+    const [afterAt, valueAfter] = after;
     const hasSustainedDrop = findCounterRestartPoint(points, cursor) !== null;
-    drops.push({ pod: pod ?? '', valueBefore, valueAfter, gapMs, hasSustainedDrop });
+    drops.push({ pod: pod ?? '', valueBefore, valueAfter, gapMs: afterAt - beforeAt, hasSustainedDrop });
   }
   return drops;
 };
@@ -219,12 +248,14 @@ const MIN_LOW_POINTS_FOR_RESTART = 3;
  * show the drop, stay low afterwards, and reach back to the last value that was already processed.
  */
 const findCounterRestartPoint = (points: Series['points'], cursor: Point | undefined): Point | null => {
-  const index = points.findLastIndex(([, value], at) => value < (points[at - 1]?.[1] ?? 0));
-  const high = points[index - 1]?.[1] ?? 0;
-  const after = points.slice(index);
-  const staysLow = index > 0 && after.length >= MIN_LOW_POINTS_FOR_RESTART && after.every(([, value]) => value < high);
-  const reachesBackToCursor = cursor === undefined || (points[0]?.[1] ?? 0) <= cursor[1];
-  return staysLow && reachesBackToCursor ? (after[0] ?? null) : null;
+  const dropIndex = points.findLastIndex(isBelowPreviousPoint);
+  if (dropIndex <= 0) return null;
+  const values = points.map(([, value]) => value);
+  const valueBefore = values[dropIndex - 1] ?? 0;
+  const lowValues = values.slice(dropIndex);
+  const staysLow = lowValues.length >= MIN_LOW_POINTS_FOR_RESTART && lowValues.every((value) => value < valueBefore);
+  const reachesBackToCursor = cursor === undefined || (values[0] ?? 0) <= cursor[1];
+  return staysLow && reachesBackToCursor ? (points[dropIndex] ?? null) : null;
 };
 
 /** For pods in which a process restarted, continues counting from each counter's first value after the restart. */
@@ -236,10 +267,11 @@ export const resumeRestartedCounters = (
   if (decreasesByPod.size === 0) return cursors;
   const next: Record<string, Point> = { ...cursors };
   for (const { id, pod, points } of series) {
+    if (decreasesByPod.get(pod ?? '') !== 'process-restart') continue;
     const key = `${keyPrefix}|${id}`;
-    const restartPoint =
-      decreasesByPod.get(pod ?? '') === 'restart' ? findCounterRestartPoint(points, next[key]) : null;
-    if (restartPoint === null || restartPoint[1] >= (next[key]?.[1] ?? Number.POSITIVE_INFINITY)) continue;
+    const restartPoint = findCounterRestartPoint(points, next[key]);
+    const countedValue = next[key]?.[1] ?? Number.POSITIVE_INFINITY;
+    if (restartPoint === null || restartPoint[1] >= countedValue) continue;
     next[key] = restartPoint;
     delete next[`low|${key}`];
   }
@@ -247,8 +279,16 @@ export const resumeRestartedCounters = (
 };
 
 /** Returns when any series of a pod was first seen, or null if none has been. */
-export const getPodFirstSeenTime = (cursors: Cursors, podScope: string, pod: string | null): Ms | null =>
-  cursors[`${podScope}|${pod ?? ''}`]?.[0] ?? null;
+export const getPodFirstSeenTime = (cursors: Cursors, version: VersionRole, pod: string | null): Ms | null =>
+  cursors[`pod|${version}|${pod ?? ''}`]?.[0] ?? null;
+
+/** Lists the pods from which this job has read a series of the version, including those that are gone. */
+export const listSeenPods = (cursors: Cursors, version: VersionRole): { name: string; firstSeenAt: Ms }[] => {
+  const keyPrefix = `pod|${version}|`;
+  return Object.entries(cursors)
+    .filter(([key]) => key.startsWith(keyPrefix))
+    .map(([key, [firstSeenAt]]) => ({ name: key.slice(keyPrefix.length), firstSeenAt }));
+};
 
 /**
  * Records when each new pod was first seen. All of its series are checked, because their order in a query result is
@@ -256,15 +296,14 @@ export const getPodFirstSeenTime = (cursors: Cursors, podScope: string, pod: str
  */
 const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], options: IncrementOptions): Cursors => {
   const firstSeenByPod: Record<string, Point> = {};
-  for (const currentSeries of series) {
-    const podKey = `${options.podKeyPrefix}|${currentSeries.pod ?? ''}`;
+  for (const { id, pod, points } of series) {
+    const podKey = `${options.podKeyPrefix}|${pod ?? ''}`;
     if (cursors[podKey] !== undefined) continue;
-    const cursor = cursors[`${options.keyPrefix}|${currentSeries.id}`];
-    const [first] = listUnprocessedPoints(currentSeries.points, cursor, options.countFrom);
-    const earliest = firstSeenByPod[podKey];
-    const firstSeenAt = first === undefined ? undefined : (inferCounterStartOfNewPod(first, options)?.[0] ?? first[0]);
-    if (firstSeenAt !== undefined && (earliest === undefined || firstSeenAt < earliest[0]))
-      firstSeenByPod[podKey] = [firstSeenAt, 0];
+    const [first] = listUnprocessedPoints(points, cursors[`${options.keyPrefix}|${id}`], options.countFrom);
+    if (first === undefined) continue;
+    const [seenAt] = inferZeroStartOfNewPod(first, options) ?? first;
+    const earliestAt = firstSeenByPod[podKey]?.[0] ?? seenAt;
+    firstSeenByPod[podKey] = [Math.min(earliestAt, seenAt), 0];
   }
   return firstSeenByPod;
 };
@@ -279,23 +318,29 @@ const listUnprocessedPoints = (points: Series['points'], cursor: Point | undefin
   return [...valid.filter(([at]) => at <= since).slice(-1), ...valid.filter(([at]) => at > since)];
 };
 
-/**
- * Returns a starting point of zero for a series that appears on a pod that was already being scraped. On a new pod, the
- * starting value is unknown. The series must appear more than 1.5 scrape intervals after the pod did, because two
- * targets in one pod are scraped at different moments.
- */
-const inferCounterStartOnKnownPod = (first: Point, podFirstSeen: Point | undefined, scrapeMs: Ms): Point | null =>
-  podFirstSeen !== undefined && first[0] - podFirstSeen[0] > 1.5 * scrapeMs ? [podFirstSeen[0], 0] : null;
-
 const isSeriesNewInRollout = (series: Series, [at]: Point, options: IncrementOptions): boolean =>
   at > options.countFrom && options.isNew?.(series) === true;
 
-const inferCounterStartOfNewSeries = (series: Series, first: Point, options: IncrementOptions): Point | null =>
-  options.firstValueSince !== undefined && isSeriesNewInRollout(series, first, options)
-    ? [Math.min(first[0], Math.max(options.firstValueSince, first[0] - options.scrapeMs)), 0]
-    : null;
+/** Returns the point at which a series that is read for the first time was zero, or null if that is unknown. */
+const inferZeroStart = (
+  series: Series,
+  first: Point,
+  podFirstSeenAt: Ms | undefined,
+  options: IncrementOptions,
+): Point | null => {
+  const { firstValueSince, scrapeMs } = options;
+  const [firstAt] = first;
+  if (firstValueSince !== undefined && isSeriesNewInRollout(series, first, options)) {
+    const startedAt = Math.max(firstValueSince, firstAt - scrapeMs);
+    return [Math.min(firstAt, startedAt), 0];
+  }
+  // A series that appears on a pod that was already being scraped began at zero. It must appear more than 1.5 scrape
+  // intervals after the pod did, because two targets in one pod are scraped at different moments.
+  if (podFirstSeenAt !== undefined && firstAt - podFirstSeenAt > 1.5 * scrapeMs) return [podFirstSeenAt, 0];
+  return inferZeroStartOfNewPod(first, options);
+};
 
-const inferCounterStartOfNewPod = ([at]: Point, { newPodsSince, scrapeMs }: IncrementOptions): Point | null =>
+const inferZeroStartOfNewPod = ([at]: Point, { newPodsSince, scrapeMs }: IncrementOptions): Point | null =>
   newPodsSince === undefined || at <= newPodsSince ? null : [Math.max(newPodsSince, at - scrapeMs), 0];
 
 /** Impossible counter values are skipped, because they would produce sums that JSON cannot represent. */

@@ -62,6 +62,7 @@ const sumSeriesPerPod = (allSeries: readonly SignedSeries[]): readonly PodInterv
     sumSeriesPerScrape(pod, podSeries),
   );
 
+/** Lists the series that add up to a sample's requests and to its failures, which for a histogram are slow requests. */
 const listRequestAndFailureSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
   const all = listRequestSeries(sample);
   if (sample.kind === 'counters') return [...signSeries(all, 'requests'), ...signSeries(sample.failures, 'failures')];
@@ -77,43 +78,49 @@ const listRequestAndFailureSeries = (sample: Sample, bound: number | null): read
   ];
 };
 
-/**
- * Sums one pod's series into requests and failures per scrape. The series have almost the same timestamps, so the
- * request series with the most points defines the scrape times.
- */
+/** A pod's series have almost the same timestamps, so the request series with the most points defines its scrapes. */
+const listScrapeTimes = (podSeries: readonly SignedSeries[]): readonly Ms[] => {
+  let longest: Series['points'] = [];
+  for (const { contributesTo, series } of podSeries)
+    if (contributesTo === 'requests' && series.points.length > longest.length) longest = series.points;
+  return longest.map(([at]) => at);
+};
+
+/** Sums one pod's series into requests and failures per scrape. Scrapes in which a counter decreased are left out. */
 const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodInterval[] => {
-  const scrapes = podSeries.reduce<Series['points']>(
-    (longest, { contributesTo, series }) =>
-      contributesTo === 'requests' && series.points.length > longest.length ? series.points : longest,
-    [],
-  );
-  const sums = { requests: scrapes.map(() => 0), failures: scrapes.map(() => 0) };
-  const discardedIndexes = new Set<number>();
-  for (const { contributesTo: total, sign, series } of podSeries) {
-    let [index, previousIndex] = [0, 0];
-    let last: Series['points'][number] | null = null;
-    for (const point of series.points) {
-      index = findNearestScrapeIndex(scrapes, point[0], index);
-      const increase = last === null ? 0 : point[1] - last[1];
-      if (increase >= 0 && Number.isFinite(increase)) sums[total][index] = (sums[total][index] ?? 0) + sign * increase;
-      else for (let tick = Math.min(previousIndex + 1, index); tick <= index; tick += 1) discardedIndexes.add(tick);
-      [last, previousIndex] = [point, index];
+  const scrapeTimes = listScrapeTimes(podSeries);
+  const sums = { requests: scrapeTimes.map(() => 0), failures: scrapeTimes.map(() => 0) };
+  const isDiscarded = scrapeTimes.map(() => false);
+  for (const { contributesTo, sign, series } of podSeries) {
+    const sumByScrape = sums[contributesTo];
+    let previousIndex = 0;
+    let previousValue: number | null = null;
+    for (const [at, value] of series.points) {
+      const index = findNearestScrapeIndex(scrapeTimes, at, previousIndex);
+      const increase = previousValue === null ? 0 : value - previousValue;
+      if (increase >= 0 && Number.isFinite(increase)) sumByScrape[index] = (sumByScrape[index] ?? 0) + sign * increase;
+      // The counter may have decreased at any scrape since its previous point.
+      else isDiscarded.fill(true, Math.min(previousIndex + 1, index), index + 1);
+      previousIndex = index;
+      previousValue = value;
     }
   }
-  return scrapes.flatMap(([to], index) => {
-    const before = scrapes[index - 1];
-    if (before === undefined || discardedIndexes.has(index)) return [];
+  const intervals: PodInterval[] = [];
+  for (const [index, to] of scrapeTimes.entries()) {
+    const from = scrapeTimes[index - 1];
+    if (from === undefined || isDiscarded[index]) continue;
     const requests = Math.max(0, sums.requests[index] ?? 0);
     const failures = Math.max(0, sums.failures[index] ?? 0);
-    return [{ pod, from: before[0], to, requests, failures }];
-  });
+    intervals.push({ pod, from, to, requests, failures });
+  }
+  return intervals;
 };
 
 /** Returns the index of the scrape nearest to a time, searching forward from the index `from`. */
-const findNearestScrapeIndex = (scrapes: Series['points'], at: Ms, from: number): number => {
-  const getDistance = (index: number): number => Math.abs((scrapes[index]?.[0] ?? 0) - at);
+const findNearestScrapeIndex = (scrapeTimes: readonly Ms[], at: Ms, from: number): number => {
+  const getDistance = (index: number): number => Math.abs((scrapeTimes[index] ?? 0) - at);
   let index = from;
-  while (index + 1 < scrapes.length && getDistance(index + 1) <= getDistance(index)) index += 1;
+  while (index + 1 < scrapeTimes.length && getDistance(index + 1) <= getDistance(index)) index += 1;
   return index;
 };
 

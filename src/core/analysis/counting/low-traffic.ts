@@ -24,50 +24,55 @@ const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, sha
     const { history } = getMetricCalibration(plan.analysis, name);
     return history === null ? null : history.requestsPerSecond / 1000;
   }
-  const [stable, canary] = [share.stable / shareMs.stable, share.canary / Math.max(1, shareMs.canary)];
+  const stableRate = share.stable / shareMs.stable;
+  const canaryRate = share.canary / Math.max(1, shareMs.canary);
   const stableShare = 1 - traffic.desired.canary / ALL_TRAFFIC;
   // A hanging canary counts no requests, so the total is also extrapolated from stable's rate.
-  return Math.max(stable + canary, stableShare > 0 ? stable / stableShare : 0);
+  return Math.max(stableRate + canaryRate, stableShare > 0 ? stableRate / stableShare : 0);
 };
 
 const MIN_STEP_REQUESTS_FOR_QUERY = 20;
 
-/** `min-requests` does not make a query wait longer, because a query may be about one rare route. */
+/**
+ * Returns how many requests a metric needs in each step. `min-requests` does not make a query wait longer, because a
+ * query may be about one rare route.
+ */
 export const getRequestMinimum = (
   { analysis, metrics }: Plan,
   name: string,
-): Pick<PlannedAnalysis, 'minRequests' | 'carriesRequestsOver'> =>
-  findQueryGate(metrics.find((spec) => spec.name === name)) === null
-    ? analysis
-    : { minRequests: Math.min(analysis.minRequests, MIN_STEP_REQUESTS_FOR_QUERY), carriesRequestsOver: true };
-
-/** With sticky sessions, only new clients reach the canary. A service with few clients may have none in a step. */
-const isCanaryTrafficUnpredictable = ({ plan }: Rollout, { name, versionUnderTest }: MetricState): boolean =>
-  hasStickySessions(plan.target) &&
-  getRequestMinimum(plan, name).carriesRequestsOver === true &&
-  versionUnderTest === 'canary';
+): Pick<PlannedAnalysis, 'minRequests' | 'carriesRequestsOver'> => {
+  const isQuery = findQueryGate(metrics.find((spec) => spec.name === name)) !== null;
+  if (!isQuery) return analysis;
+  return { minRequests: Math.min(analysis.minRequests, MIN_STEP_REQUESTS_FOR_QUERY), carriesRequestsOver: true };
+};
 
 /** True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. */
 export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean => {
-  const { steps } = rollout.plan;
-  const { minRequests, carriesRequestsOver } = getRequestMinimum(rollout.plan, metric.name);
-  const step = steps[Math.min(rollout.step, rollout.record.steps.length - 1)];
-  const rate =
-    carriesRequestsOver === true && metric.versionUnderTest === 'canary'
-      ? estimateTotalRequestRate(rollout, metric)
-      : null;
-  if (step === undefined || step.weight === 0) return false;
-  if (isCanaryTrafficUnpredictable(rollout, metric)) return true;
+  const { plan, record } = rollout;
+  const step = plan.steps[Math.min(rollout.step, record.steps.length - 1)];
+  if (step === undefined || step.weight === 0 || !canCarryRequestsOver(plan, metric)) return false;
+  if (isCanaryTrafficUnpredictable(plan, metric)) return true;
+  const rate = estimateTotalRequestRate(rollout, metric);
   if (rate === null) return false;
-  return (rate * step.weight * step.intervalMs) / ALL_TRAFFIC < MIN_REQUESTS_MARGIN * minRequests;
+  const expectedRequests = (rate * step.weight * step.intervalMs) / ALL_TRAFFIC;
+  return expectedRequests < MIN_REQUESTS_MARGIN * getRequestMinimum(plan, metric.name).minRequests;
 };
+
+const canCarryRequestsOver = (plan: Plan, { name, versionUnderTest }: MetricState): boolean =>
+  versionUnderTest === 'canary' && getRequestMinimum(plan, name).carriesRequestsOver === true;
+
+/** With sticky sessions, only new clients reach the canary. A service with few clients may have none in a step. */
+const isCanaryTrafficUnpredictable = (plan: Plan, metric: MetricState): boolean =>
+  hasStickySessions(plan.target) && canCarryRequestsOver(plan, metric);
 
 /** True if the canary may plausibly have had no request yet. Its series only appears with the first request. */
 export const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): boolean => {
+  const { plan, record } = rollout;
   if (metric.total.canary.requests > 0) return false;
   // With `route: selector`, a separate check limits how long the canary may go without requests.
-  if (rollout.plan.target.selectors !== undefined || isCanaryTrafficUnpredictable(rollout, metric)) return true;
+  if (plan.target.selectors !== undefined || isCanaryTrafficUnpredictable(plan, metric)) return true;
   if (!isLowTrafficStep(rollout, metric)) return false;
-  const weightedMs = sumBy(rollout.record.steps, ({ weight, heldMs }) => (weight * heldMs) / ALL_TRAFFIC);
-  return (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs < rollout.plan.analysis.minRequests;
+  const weightedMs = sumBy(record.steps, ({ weight, heldMs }) => (weight * heldMs) / ALL_TRAFFIC);
+  const expectedRequests = (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs;
+  return expectedRequests < plan.analysis.minRequests;
 };

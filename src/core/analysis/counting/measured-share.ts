@@ -11,37 +11,47 @@ import type { Observation } from '../../../base/model/observation.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { PodRequestTally, ShareMeasurement, SharePeriod } from '../../../base/model/share.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import type { PollCounts } from './counting.ts';
 import { getPodFirstSeenTime } from './increments.ts';
 import { listFirstPodScrapeTimes } from './step-traffic.ts';
 
+type RequestsByVersion = ShareMeasurement['earlierRequests'];
+type PolledScrapes = Pick<PollCounts, 'readings' | 'counterGap' | 'hasUnreadFirstValues'>;
+
 const VERSIONS: readonly VersionRole[] = ['canary', 'stable'];
-const NO_REQUESTS: ShareMeasurement['earlierRequests'] = { canary: 0, stable: 0 };
+const NO_REQUESTS: RequestsByVersion = { canary: 0, stable: 0 };
 
 /**
  * Estimates each version's requests in a period from the request rates of its pods. Returns zeros if a pod is missing.
  */
-const estimatePeriodRequests = ({ readyPods: ready, podTallies }: SharePeriod): ShareMeasurement['earlierRequests'] => {
+const estimatePeriodRequests = ({ readyPods, podTallies }: SharePeriod): RequestsByVersion => {
   const rates = { canary: 0, stable: 0 };
   for (const version of VERSIONS) {
     const pods = podTallies.filter((tally) => tally.version === version);
-    const servingPods = pods.filter(({ requests }) => requests > 0).length;
-    const readyPods = ready[version];
-    // More serving pods than ready ones means that a pod was replaced, and that its traffic would count twice.
-    if (readyPods === null ? pods.length === 0 : pods.length < readyPods || servingPods > readyPods) return NO_REQUESTS;
-    for (const { requests, from, to } of pods) rates[version] += requests / (to - from);
+    if (!coversEveryPodOnce(pods, readyPods[version])) return NO_REQUESTS;
+    rates[version] = sumBy(pods, ({ requests, from, to }) => requests / (to - from));
   }
   // The pod with the shortest measurement limits how precise the period is, and so how much it counts.
   const ms = Math.min(...podTallies.map(({ from, to }) => to - from));
   return { canary: rates.canary * ms, stable: rates.stable * ms };
 };
 
-const sumMeasuredRequests = ({ earlierRequests, period }: ShareMeasurement): ShareMeasurement['earlierRequests'] => {
+/** `readyPods` is null if the series name no pods. Any tally is then enough. */
+const coversEveryPodOnce = (tallies: readonly PodRequestTally[], readyPods: number | null): boolean => {
+  if (readyPods === null) return tallies.length > 0;
+  // More serving pods than ready ones means that a pod was replaced, and that its traffic would count twice.
+  const servingPods = tallies.filter(({ requests }) => requests > 0).length;
+  return tallies.length >= readyPods && servingPods <= readyPods;
+};
+
+const sumMeasuredRequests = ({ earlierRequests, period }: ShareMeasurement): RequestsByVersion => {
   const current = estimatePeriodRequests(period);
   return { canary: earlierRequests.canary + current.canary, stable: earlierRequests.stable + current.stable };
 };
 
+/** Merges each pod's consecutive tallies into one, from the start of its first to the end of its last. */
 const mergeTalliesByPod = (tallies: readonly PodRequestTally[]): readonly PodRequestTally[] => {
   const merged = new Map<string, PodRequestTally>();
   for (const tally of tallies) {
@@ -80,44 +90,58 @@ const hasClusterChanged = (period: SharePeriod, observation: Observation, ready:
   !observation.hasDesiredTraffic ||
   VERSIONS.some((version) => (period.readyPods[version] ?? ready[version]) !== ready[version]);
 
-/** Adds one query's scrapes to the measurement. A version's entry is null if the query had no usable data for it. */
+/** Lists the scrapes that began after `since`, and that hold all requests of a known length of time. */
+const listMeasurableScrapes = (
+  { cursors }: MetricState,
+  version: VersionRole,
+  poll: PolledScrapes | null,
+  since: Ms,
+): readonly PodRequestTally[] => {
+  const tallies: PodRequestTally[] = [];
+  for (const { pod, from, to, requests } of poll?.readings ?? []) {
+    // A pod's first scrape holds the requests of an unknown length of time.
+    const firstScrapeAt = getPodFirstSeenTime(cursors, version, pod) ?? 0;
+    // Its second scrape lacks the requests of the series that began since the first.
+    if (from === firstScrapeAt && poll?.hasUnreadFirstValues) continue;
+    if (to > from && from >= Math.max(since, firstScrapeAt)) tallies.push({ version, pod, from, to, requests });
+  }
+  return tallies;
+};
+
+/**
+ * Adds one query's scrapes to the measurement. A version's entry is null if the query had no usable data for it. A new
+ * period begins if the pods or the weight have changed, or if a counter has lost requests.
+ */
 export const updateShareMeasurement = (
   rollout: Rollout,
   metric: MetricState,
-  polls: Readonly<Record<VersionRole, Pick<PollCounts, 'readings' | 'counterGap' | 'hasUnreadFirstValues'> | null>>,
+  polls: Readonly<Record<VersionRole, PolledScrapes | null>>,
 ): MetricState => {
   const { observation, stage } = rollout;
   if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
   const firstScrapes = listFirstScrapes(rollout, metric);
   const readyPods = countReadyPodsByVersion(observation, firstScrapes);
-  const before = metric.shareMeasurement;
-  let earlierRequests = before?.earlierRequests ?? NO_REQUESTS;
-  let period = before?.period ?? { readyPods, since: stage.verifiedAt, podTallies: [], talliesSincePoll: [] };
+  const startPeriod = (since: Ms): SharePeriod => ({ readyPods, since, podTallies: [], talliesSincePoll: [] });
+  let earlierRequests = metric.shareMeasurement?.earlierRequests ?? NO_REQUESTS;
+  let period = metric.shareMeasurement?.period ?? startPeriod(stage.verifiedAt);
+
   const areRequestsLost = VERSIONS.some((version) => polls[version]?.counterGap === 'lost');
-  if (hasClusterChanged(period, observation, readyPods) || areRequestsLost || stage.verifiedAt > period.since) {
+  const isWeightNew = stage.verifiedAt > period.since;
+  if (areRequestsLost || isWeightNew || hasClusterChanged(period, observation, readyPods)) {
     if (!areRequestsLost) earlierRequests = sumMeasuredRequests({ earlierRequests, period });
-    const since = Math.max(observation.polledAt, stage.verifiedAt, ...firstScrapes.canary, ...firstScrapes.stable);
-    period = { readyPods, since, podTallies: [], talliesSincePoll: [] };
+    const lastNewPodAt = Math.max(...firstScrapes.canary, ...firstScrapes.stable);
+    period = startPeriod(Math.max(observation.polledAt, stage.verifiedAt, lastNewPodAt));
   }
 
-  const scrapes = [...period.talliesSincePoll];
-  for (const version of VERSIONS) {
-    for (const { pod, from, to, requests } of polls[version]?.readings ?? []) {
-      // A pod's first scrape holds the requests of an unknown length of time.
-      const firstScrapeAt = getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) ?? 0;
-      // Its second scrape lacks the requests of the series that began since the first.
-      if (from === firstScrapeAt && polls[version]?.hasUnreadFirstValues) continue;
-      if (to > from && from >= Math.max(period.since, firstScrapeAt))
-        scrapes.push({ version, pod, from, to, requests });
-    }
-  }
-  const isConfirmed = ({ to }: PodRequestTally): boolean => to <= observation.polledAt;
-  const podTallies = mergeTalliesByPod([...period.podTallies, ...scrapes.filter(isConfirmed)]);
-  const talliesSincePoll = scrapes.filter((scrape) => !isConfirmed(scrape));
-  return {
-    ...metric,
-    shareMeasurement: { earlierRequests, period: { readyPods, since: period.since, podTallies, talliesSincePoll } },
-  };
+  const { since } = period;
+  const newScrapes = VERSIONS.flatMap((version) => listMeasurableScrapes(metric, version, polls[version], since));
+  const scrapes = [...period.talliesSincePoll, ...newScrapes];
+  // A scrape is final once a later poll of the cluster has found no change.
+  const finalScrapes = scrapes.filter(({ to }) => to <= observation.polledAt);
+  const talliesSincePoll = scrapes.filter(({ to }) => to > observation.polledAt);
+  const podTallies = mergeTalliesByPod([...period.podTallies, ...finalScrapes]);
+  period = { readyPods, since, podTallies, talliesSincePoll };
+  return { ...metric, shareMeasurement: { earlierRequests, period } };
 };
 
 /** True if the last poll found a change, or a pod that is starting and may have become ready since. */
@@ -131,7 +155,7 @@ const mayClusterHaveChanged = (rollout: Rollout, metric: MetricState, period: Sh
   return isPodStarting || hasClusterChanged(period, observation, ready);
 };
 
-const toCanaryShare = ({ canary, stable }: ShareMeasurement['earlierRequests']): BasisPoints | null =>
+const toCanaryShare = ({ canary, stable }: RequestsByVersion): BasisPoints | null =>
   canary + stable === 0 ? null : Math.round((ALL_TRAFFIC * canary) / (canary + stable));
 
 const MAX_SHARE_UNCERTAINTY: BasisPoints = 200;
@@ -156,8 +180,9 @@ export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): Bas
   // A step does not wait for another poll, so its last scrapes count unless the cluster may have changed.
   const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.talliesSincePoll;
   const podTallies = mergeTalliesByPod([...period.podTallies, ...latest]);
-  const measurements = [{ earlierRequests, period: { ...period, podTallies } }, metric.shareMeasurement];
+  const withLatest = sumMeasuredRequests({ earlierRequests, period: { ...period, podTallies } });
+  const withoutLatest = sumMeasuredRequests(metric.shareMeasurement);
   const minRequests = Math.min(MIN_MEASURED_REQUESTS, (metric.step.canary.requests + metric.step.stable.requests) / 4);
-  const requests = measurements.map(sumMeasuredRequests).find(({ canary, stable }) => canary + stable > minRequests);
-  return toCanaryShare(requests ?? NO_REQUESTS);
+  const requests = [withLatest, withoutLatest].find(({ canary, stable }) => canary + stable > minRequests);
+  return requests === undefined ? null : toCanaryShare(requests);
 };

@@ -25,7 +25,8 @@ const changeSeriesLists = <AnySample extends Sample>(
   if (sample.kind === 'counters')
     return { ...sample, requests: change(sample.requests), failures: change(sample.failures) };
   if (sample.kind !== 'buckets') return sample;
-  return { ...sample, buckets: change(sample.buckets), ...(sample.sums && { sums: change(sample.sums) }) };
+  if (sample.sums === undefined) return { ...sample, buckets: change(sample.buckets) };
+  return { ...sample, buckets: change(sample.buckets), sums: change(sample.sums) };
 };
 
 export const mapSampleSeries = <AnySample extends Sample>(
@@ -58,8 +59,10 @@ export const wasPodScrapedBetween = (series: readonly Series[], pod: string | nu
  * True if the canary may have had requests from smoke tests, workflows, generated load or a preview before its first
  * user.
  */
-const hasCanaryHadTestTraffic = ({ plan: { smokeTests, workflows, load, target }, step }: Rollout): boolean =>
-  step <= 0 && ((smokeTests ?? workflows ?? load) !== undefined || target.preview?.pod === null);
+const hasCanaryHadTestTraffic = ({ plan, step }: Rollout): boolean => {
+  const hasTests = plan.smokeTests !== undefined || plan.workflows !== undefined || plan.load !== undefined;
+  return step <= 0 && (hasTests || plan.target.preview?.pod === null);
+};
 
 export interface NewSeriesOptions {
   readonly isNew?: (series: Series) => boolean;
@@ -78,9 +81,11 @@ export const buildUpdatedStableSeriesOptions = (
   // Pods that served users during the update have counted requests before `since`. A resumed job cannot know which.
   const hasServedEarlier = isStableUpdatedUnderTraffic(plan) || Object.keys(cursors).length === 0;
   if (committedAt === null || hasServedEarlier || signals?.podLabel == null) return {};
-  const isNewPod = (pod: string | null): boolean =>
-    (getPodFirstSeenTime(cursors, 'pod|stable', pod) ?? Number.POSITIVE_INFINITY) > committedAt;
-  return { isNew: ({ pod }) => isNewPod(pod), firstValueSince: since };
+  const isOnUpdatedPod = ({ pod }: Series): boolean => {
+    const firstSeenAt = getPodFirstSeenTime(cursors, 'stable', pod);
+    return firstSeenAt === null || firstSeenAt > committedAt;
+  };
+  return { isNew: isOnUpdatedPod, firstValueSince: since };
 };
 
 /**
@@ -94,15 +99,19 @@ export const buildNewSeriesOptions = (
   { stable, since, signals }: { stable: Sample | undefined; since: Ms; signals: Signals | undefined },
 ): NewSeriesOptions => {
   const { target, timings, controller } = rollout.plan;
-  const hasHistory = listRequestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
+  const stableSeries = listRequestSeries(stable);
+  // A provider that has earlier points of stable would also have those of an earlier canary pod.
+  const hasEarlierPoints = stableSeries.some(({ points }) => (points[0]?.[0] ?? since) < since);
   const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
-  const arePodsNew =
-    hasHistory || (!isResumed && getWorkloadKind(target).canarySource !== 'borrowed' && controller === undefined);
-  const isCanaryPod = (pod: string | null): boolean =>
-    signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
+  const didJobCreatePods =
+    !isResumed && getWorkloadKind(target).canarySource !== 'borrowed' && controller === undefined;
   const isNew = ({ pod, points }: Series): boolean => {
+    const isFromCanaryPod =
+      signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) : signals.podLabel !== null;
+    if (isFromCanaryPod) return hasEarlierPoints || didJobCreatePods;
+    // A router's series is new if an earlier scrape of the same router lacked it.
     const absentUntil = (points[0]?.[0] ?? 0) - timings.counterIntervalMs / 2;
-    return isCanaryPod(pod) ? arePodsNew : wasPodScrapedBetween(listRequestSeries(stable), pod, 0, absentUntil);
+    return wasPodScrapedBetween(stableSeries, pod, 0, absentUntil);
   };
   if (signals === undefined || hasCanaryHadTestTraffic(rollout)) return { isNew };
   return { isNew, firstValueSince: rollout.traffic.firstTrafficAt ?? since };

@@ -19,10 +19,9 @@ const MIN_VALUE_CHANGES = 8;
 export const isNonCounterSeries = ({ points }: Pick<Series, 'points'>): boolean => {
   if (points.length <= MIN_VALUE_CHANGES) return false;
   const values = points.map(([, value]) => value);
-  const fallsAtEveryStride = Array.from({ length: MAX_PROMETHEUS_REPLICAS }, (_, index) => index + 1).every((stride) =>
-    hasRepeatedSmallValueDrops(values, stride),
-  );
-  return fallsAtEveryStride && !looksLikeInterleavedCounters(values);
+  for (let replicas = 1; replicas <= MAX_PROMETHEUS_REPLICAS; replicas += 1)
+    if (!hasRepeatedSmallValueDrops(values, replicas)) return false;
+  return !looksLikeInterleavedCounters(values);
 };
 
 /**
@@ -48,14 +47,22 @@ const measureLongestDecreasingSubsequence = (values: readonly number[]): number 
   return ends.length;
 };
 
+/**
+ * Compares each value with the one `stride` points before it. True if at least a quarter of the changes are drops by
+ * less than half, and if each third of the series has one.
+ */
 const hasRepeatedSmallValueDrops = (values: readonly number[], stride: number): boolean => {
-  const falls = values.slice(stride).flatMap((value, index) => {
-    const before = values[index] ?? value;
-    return value === before ? [] : [value < before && value * 2 > before];
-  });
-  const third = Math.floor(falls.length / 3);
-  const isThroughout = [0, third, 2 * third].every((from) => falls.slice(from, from + third).includes(true));
-  return falls.length >= MIN_VALUE_CHANGES && isThroughout && falls.filter(Boolean).length * 4 >= falls.length;
+  const changes: ('small-drop' | 'other')[] = [];
+  for (const [index, value] of values.entries()) {
+    const before = values[index - stride];
+    if (before === undefined || value === before) continue;
+    changes.push(value < before && value * 2 > before ? 'small-drop' : 'other');
+  }
+  if (changes.length < MIN_VALUE_CHANGES) return false;
+  const third = Math.floor(changes.length / 3);
+  const isThroughout = [0, third, 2 * third].every((from) => changes.slice(from, from + third).includes('small-drop'));
+  const dropCount = changes.filter((change) => change === 'small-drop').length;
+  return isThroughout && dropCount >= changes.length / 4;
 };
 
 /**

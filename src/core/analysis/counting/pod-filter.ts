@@ -11,8 +11,8 @@ export const withoutOtherVersionPods = (
   sample: Sample,
   { deployment, canaryDeployment }: Pick<Target, 'deployment' | 'canaryDeployment'>,
 ): Sample => {
-  const [ownName, otherName] =
-    sample.version === 'stable' ? [deployment, canaryDeployment] : [canaryDeployment, deployment];
+  const ownName = sample.version === 'stable' ? deployment : canaryDeployment;
+  const otherName = sample.version === 'stable' ? canaryDeployment : deployment;
   if (!otherName.startsWith(`${ownName}-`)) return sample;
   return filterSeriesByPod(sample, (pod) => pod?.startsWith(`${otherName}-`) !== true);
 };

@@ -6,6 +6,7 @@ import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import {
   addRouteCounts,
   getRouteCount,
+  type RouteCounts,
   type ScrapeReading,
   scaleRouteCounts,
   sumOverRoutes,
@@ -16,6 +17,7 @@ import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { isGuessingProbes, withoutDisprovedAssumptions } from './assumed-probes.ts';
 import type { Cursors } from './increments.ts';
+import { createPollMemory, type PollMemory } from './poll-memory.ts';
 
 /** The last round of the `checks` input. Each check sent one request to one pod. */
 export interface SmokeTestRequests {
@@ -40,56 +42,62 @@ const MAX_DIRECT_READING_MS: Ms = 5_000;
 const NOT_READY_STATUS = '503';
 
 /**
- * Removes up to `maxRequests` requests from the counts of one scrape interval. Without a `status`, they are successes.
- * A null `route` means any route: first the requests without one, and then the busiest.
+ * Lists the counts that hold requests with this route and status. Without a `status`, they are successes. A null
+ * `route` means any route: first the requests without one, and then the busiest.
  */
+const listMatchingCounts = (counts: RouteCounts, route: string | null, status: string | undefined) => {
+  const entries = Object.entries(counts).map(([key, count]) => {
+    const [countName, countRoute] = parseCountKey(key);
+    return { countName, countRoute, count };
+  });
+  const hasStatuses = entries.some(({ countName }) => isResponseStatus(countName));
+  const matchesStatus = (countName: string): boolean => {
+    if (!hasStatuses) return status === undefined && countName === REQUESTS_KEY;
+    if (status === undefined) return getHttpStatusClass(countName) === 2 || countName === 'OK';
+    return countName === status || countName === `${status[0]}xx`;
+  };
+  return entries
+    .filter(({ countName, countRoute }) => matchesStatus(countName) && (route === null || countRoute === route))
+    .sort((a, b) => Number(a.countRoute !== '') - Number(b.countRoute !== '') || b.count - a.count);
+};
+
+/** Removes up to `maxRequests` requests from one scrape: successes without a `status`, on any route for null. */
 const subtractRequests = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string | null,
   status?: string,
 ): ScrapeReading => {
-  const hasStatuses = Object.keys(reading.counts).some((key) => isResponseStatus(parseCountKey(key)[0]));
-  const matchesStatus = (countName: string): boolean => {
-    if (!hasStatuses) return status === undefined && countName === REQUESTS_KEY;
-    return status === undefined
-      ? getHttpStatusClass(countName) === 2 || countName === 'OK'
-      : countName === status || countName === `${status[0]}xx`;
-  };
   const counts = { ...reading.counts };
-  let [remaining, removedFailures] = [maxRequests, 0];
-  const hasRoute = (key: string): number => Number(parseCountKey(key)[1] !== '');
-  const entries = Object.entries(counts).sort(([keyA, a], [keyB, b]) => hasRoute(keyA) - hasRoute(keyB) || b - a);
-  for (const [key, count] of entries) {
-    const [countName, countRoute] = parseCountKey(key);
-    if (!matchesStatus(countName) || (route !== null && countRoute !== route)) continue;
-    // Without statuses, the request count includes the failed requests, which must not be removed.
+  let remaining = maxRequests;
+  let removedFailures = 0;
+  for (const { countName, countRoute, count } of listMatchingCounts(counts, route, status)) {
     const failed = getRouteCount(counts, FAILED_KEY, countRoute);
-    const amount = Math.max(0, Math.min(remaining, count - (hasStatuses ? 0 : failed)));
+    // Without statuses, the request count includes the failed requests, which must not be removed.
+    const available = countName === REQUESTS_KEY ? count - failed : count;
+    const amount = Math.max(0, Math.min(remaining, available));
     const failures = getHttpStatusClass(countName) === 5 ? Math.min(amount, failed) : 0;
-    for (const countKey of new Set([key, toCountKey(REQUESTS_KEY, countRoute)]))
-      counts[countKey] = (counts[countKey] ?? 0) - amount;
+    counts[toCountKey(REQUESTS_KEY, countRoute)] = getRouteCount(counts, REQUESTS_KEY, countRoute) - amount;
+    if (countName !== REQUESTS_KEY) counts[toCountKey(countName, countRoute)] = count - amount;
     if (failures > 0) counts[toCountKey(FAILED_KEY, countRoute)] = failed - failures;
-    [remaining, removedFailures] = [remaining - amount, removedFailures + failures];
+    remaining -= amount;
+    removedFailures += failures;
   }
   const requests = reading.requests - (maxRequests - remaining);
+  const slowCounts = Object.entries(counts).filter(([key]) => key.startsWith('>'));
+  if (slowCounts.length === 0)
+    return { ...reading, requests, failures: reading.failures.map((count) => count - removedFailures), counts };
+
   // A histogram does not show how long the probes took. They count as its fastest requests, which may be slow too.
-  for (const [key, count] of Object.entries(counts)) {
-    if (key.startsWith('>'))
-      counts[key] = Math.min(count, counts[toCountKey(REQUESTS_KEY, parseCountKey(key)[1])] ?? 0);
+  for (const [key, slowCount] of slowCounts) {
+    const [, countRoute] = parseCountKey(key);
+    counts[key] = Math.min(slowCount, getRouteCount(counts, REQUESTS_KEY, countRoute));
   }
-  const isHistogram = Object.keys(counts).some((key) => key.startsWith('>'));
-  const failures = reading.failures.map((count) => (isHistogram ? Math.min(count, requests) : count - removedFailures));
-  return { ...reading, requests, failures, counts };
+  return { ...reading, requests, failures: reading.failures.map((count) => Math.min(count, requests)), counts };
 };
 
-/**
- * Records which health probes have been subtracted from the counters. The entries share a map with each series' last
- * processed point. They last from poll to poll, but are not saved with the rollout's state.
- */
-type PollMemory = Record<string, Cursors[string]>;
-
 const OVERSUBTRACTED_KEY = 'oversubtracted';
+const SCRAPES_NOT_COUNTED_KEY = 'scrapes-not-counted';
 
 /**
  * True if an idle pod counted fewer probes or scrapes than were expected. User requests were then subtracted in their
@@ -106,88 +114,129 @@ const dropDisprovedProbes = (
   probes: readonly CountedProbe[],
   reading: ScrapeReading,
   memory: PollMemory,
-  { pod, perScrape }: { readonly pod: string; readonly perScrape: number },
+  { pod, scrapeRequests }: { readonly pod: string; readonly scrapeRequests: number },
 ): readonly CountedProbe[] => {
   for (const { route, intervalMs, isStartup, isInferred } of probes) {
-    if (isInferred !== true || isStartup) continue;
+    if (!isInferred || isStartup) continue;
     const requests =
-      route === null ? reading.requests - perScrape : (reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0);
-    const key = `heard|${pod}|${route}`;
-    const heardAt = memory[key]?.[0];
-    if (requests > 0) memory[key] = [reading.to, 0];
-    else if (heardAt !== undefined && reading.to - heardAt > 2 * intervalMs)
-      memory[`unprobed|${route}`] = [reading.to, 0];
+      route === null ? reading.requests - scrapeRequests : getRouteCount(reading.counts, REQUESTS_KEY, route);
+    const key = `last-probe|${pod}|${route}`;
+    const silentMs = reading.to - (memory.getTime(key) ?? reading.to);
+    if (requests > 0) memory.remember(key, { at: reading.to });
+    else if (silentMs > 2 * intervalMs) memory.remember(`disproved-probe|${route}`);
   }
-  return probes.filter(({ route, isInferred }) => isInferred !== true || memory[`unprobed|${route}`] === undefined);
+  return probes.filter(({ route, isInferred }) => !isInferred || !memory.has(`disproved-probe|${route}`));
 };
 
-const countRequestsPerScrape = (scrapeCounting: Signals['scrapeCounting'], memory: PollMemory): number =>
-  scrapeCounting === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
+const countRequestsPerScrape = ({ scrapeCounting }: Signals, memory: PollMemory): number =>
+  scrapeCounting === 'not-counted' || memory.has(SCRAPES_NOT_COUNTED_KEY) ? 0 : 1;
 
+const isScrapeCountingUnknown = ({ scrapeCounting }: Signals, memory: PollMemory): boolean =>
+  scrapeCounting === 'maybe' && !memory.has(SCRAPES_NOT_COUNTED_KEY);
+
+/**
+ * A probe that was expected but not yet counted is subtracted from the next scrape. This backlog is capped, because a
+ * larger one means that the app does not count the probe at all.
+ */
+const MAX_BACKLOG_PER_PROBE = 2;
+
+interface DueRequests {
+  /** The time for which the kubelet probed the pod. */
+  readonly probedMs: Ms;
+  /** True until the pod has served a user. */
+  readonly isStarting: boolean;
+  /** The requests for the metrics themselves, which have no route. */
+  readonly scrapeRequests: number;
+  /** The probes that the previous scrape lacked. */
+  readonly backlog: number;
+}
+
+/**
+ * Subtracts the probes that are due on one route, and returns how many of them the scrape lacked. A starting pod also
+ * gets its startup probes, and may answer any probe with a 503.
+ */
+const subtractProbesOnRoute = (
+  reading: ScrapeReading,
+  route: string | null,
+  probes: readonly CountedProbe[],
+  { probedMs, isStarting, scrapeRequests, backlog }: DueRequests,
+): { readonly rest: ScrapeReading; readonly missing: number } => {
+  const periodicProbes = sumBy(probes, ({ isStartup, intervalMs }) => (isStartup ? 0 : probedMs / intervalMs));
+  const startupProbes = sumBy(probes, ({ isStartup, intervalMs }) => (isStartup ? probedMs / intervalMs : 0));
+  const due = periodicProbes + (route === null ? scrapeRequests : 0) + backlog;
+  let rest = reading;
+  if (isStarting) rest = subtractRequests(rest, Math.floor(due + startupProbes), route, NOT_READY_STATUS);
+  const notReadyProbes = reading.requests - rest.requests;
+  rest = subtractRequests(rest, Math.max(0, Math.floor(due) - notReadyProbes), route);
+  const subtracted = reading.requests - rest.requests;
+  return { rest, missing: Math.max(0, due - subtracted) };
+};
+
+/**
+ * Subtracts the expected probes and metrics scrapes from one scrape of a pod. If an idle pod has counted too few of
+ * them, `memory` records that users were subtracted in their place.
+ */
 const subtractProbes = (
   reading: ScrapeReading,
   memory: PollMemory,
   version: VersionRole,
   signals: Signals,
 ): ScrapeReading => {
-  const { probes: expectedProbes, scrapeCounting } = signals;
   const pod = `${version}|${reading.pod ?? ''}`;
-  const isFirst = memory[`probed|${pod}`] === undefined;
-  const isStarting = memory[`served|${pod}`] === undefined;
-  const ms = reading.to - reading.from + (isFirst ? TARGET_DISCOVERY_MS : 0);
-  const markUsersAsSubtracted = (): void => {
-    if (!isStarting) memory[`${OVERSUBTRACTED_KEY}|${version}`] = [reading.to, 0];
-  };
+  const isFirstScrape = !memory.has(`scraped|${pod}`);
+  const isStarting = !memory.has(`served|${pod}`);
+  const isIdle = reading.requests === 0;
   // An app that counts metrics scrapes as requests has at least one request in every scrape interval. An interval
   // without any proves that this app does not count them.
-  if (scrapeCounting === 'maybe' && reading.requests === 0 && !isFirst) {
-    if (memory['scrapes'] === undefined) markUsersAsSubtracted();
-    memory['scrapes'] = [reading.to, 0];
-  }
-  const perScrape = countRequestsPerScrape(scrapeCounting, memory);
-  const probes = dropDisprovedProbes(expectedProbes, reading, memory, { pod, perScrape });
-  let rest = reading;
+  const disprovesScrapes = isIdle && !isFirstScrape && isScrapeCountingUnknown(signals, memory);
+  if (disprovesScrapes) memory.remember(SCRAPES_NOT_COUNTED_KEY);
+  const scrapeRequests = countRequestsPerScrape(signals, memory);
+  const probes = dropDisprovedProbes(signals.probes, reading, memory, { pod, scrapeRequests });
+
+  const durationMs = reading.to - reading.from;
+  const probedMs = isFirstScrape ? durationMs + TARGET_DISCOVERY_MS : durationMs;
+  // After a pod's first direct scrape the backlog is smaller, because the allowance for discovery would cost it users.
+  const maxBacklogPerProbe = isFirstScrape && durationMs < MAX_DIRECT_READING_MS ? 1 : MAX_BACKLOG_PER_PROBE;
+  let hasExpectedTooMany = disprovesScrapes;
+  let users = reading;
   for (const route of new Set([...probes.map((probe) => probe.route), null])) {
     const routeProbes = probes.filter((probe) => probe.route === route);
-    const estimateProbeCount = (isStartup: boolean): number =>
-      sumBy(routeProbes, (probe) => (probe.isStartup === isStartup ? ms / probe.intervalMs : 0));
-    const key = `debt|${pod}|${route}`;
-    const toSubtract =
-      estimateProbeCount(false) +
-      (route === null ? perScrape : 0) +
-      Math.min(2 * routeProbes.length, memory[key]?.[1] ?? routeProbes.length);
-    const before = rest.requests;
-    if (isStarting)
-      rest = subtractRequests(rest, Math.floor(toSubtract + estimateProbeCount(true)), route, NOT_READY_STATUS);
-    rest = subtractRequests(rest, Math.max(0, Math.floor(toSubtract) - (before - rest.requests)), route);
-    // A probe that was expected but not yet counted is subtracted from the next scrape. This backlog is capped at two
-    // per probe, because a larger one means that the app does not count the probe at all.
-    // After a pod's first direct scrape it is one per probe, because the allowance for discovery would cost it users.
-    const maxBacklog = (isFirst && reading.to - reading.from < MAX_DIRECT_READING_MS ? 1 : 2) * routeProbes.length;
-    const backlog = Math.max(0, toSubtract - (before - rest.requests));
-    if (backlog > maxBacklog && reading.requests === 0) markUsersAsSubtracted();
-    memory[key] = [reading.to, Math.min(maxBacklog, backlog)];
+    const probeCount = routeProbes.length;
+    const backlogKey = `backlog|${pod}|${route}`;
+    const backlog = Math.min(MAX_BACKLOG_PER_PROBE * probeCount, memory.getAmount(backlogKey) ?? probeCount);
+    const due = { probedMs, isStarting, scrapeRequests, backlog };
+    const { rest, missing } = subtractProbesOnRoute(users, route, routeProbes, due);
+    users = rest;
+    const maxBacklog = maxBacklogPerProbe * probeCount;
+    memory.remember(backlogKey, { amount: Math.min(maxBacklog, missing) });
+    if (isIdle && missing > maxBacklog) hasExpectedTooMany = true;
   }
-  memory[`probed|${pod}`] = [reading.to, 0];
-  if (rest.requests > 0) memory[`served|${pod}`] = [reading.to, 0];
-  return rest;
+
+  if (hasExpectedTooMany && !isStarting) memory.remember(`${OVERSUBTRACTED_KEY}|${version}`);
+  memory.remember(`scraped|${pod}`);
+  if (users.requests > 0) memory.remember(`served|${pod}`);
+  return users;
 };
 
+/** Subtracts each smoke test of the last round once, from the first scrape after it that has a matching request. */
 const subtractSmokeTests = (
   reading: ScrapeReading,
   memory: PollMemory,
-  checks: SmokeTestRequests,
-  signals: Signals,
+  round: SmokeTestRequests,
+  { routeLabels }: Signals,
 ): ScrapeReading => {
+  if (reading.to < round.at) return reading;
   let rest = reading;
-  for (const [index, { path, expectedStatus }] of checks.requests.entries()) {
+  for (const [index, { path, expectedStatus }] of round.requests.entries()) {
+    const key = `check|${index}`;
     const route = path.replace(/\?.*/, '');
-    const isPending = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
-    if (!isPending || (signals.routeLabels.length > 0 && isProbeRoute(route))) continue;
+    const wasSubtracted = memory.getTime(key) === round.at;
+    const wasDroppedAsProbe = routeLabels.length > 0 && isProbeRoute(route);
+    if (wasSubtracted || wasDroppedAsProbe) continue;
     const hasRouteCounts = toCountKey(REQUESTS_KEY, route) in reading.counts;
-    const next = subtractRequests(rest, 1, hasRouteCounts ? route : null, expectedStatus?.toString());
-    if (next.requests < rest.requests) memory[`check|${index}`] = [checks.at, 0];
-    rest = next;
+    const requestsBefore = rest.requests;
+    rest = subtractRequests(rest, 1, hasRouteCounts ? route : null, expectedStatus?.toString());
+    if (rest.requests < requestsBefore) memory.remember(key, { at: round.at });
   }
   return rest;
 };
@@ -201,8 +250,8 @@ const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
 };
 
 /** True if scrapes are subtracted although nothing has shown that the app counts them. */
-const isGuessingScrapes = ({ scrapeCounting, areScrapesAssumed }: Signals, memory: PollMemory): boolean =>
-  areScrapesAssumed === true || (scrapeCounting === 'maybe' && memory['scrapes'] === undefined);
+const isGuessingScrapes = (signals: Signals, memory: PollMemory): boolean =>
+  signals.areScrapesAssumed === true || isScrapeCountingUnknown(signals, memory);
 
 /**
  * Returns the part of a subtraction that rests on the guess that the app counts its probes. That excludes a starting
@@ -211,47 +260,49 @@ const isGuessingScrapes = ({ scrapeCounting, areScrapesAssumed }: Signals, memor
 const selectAssumedProbes = (
   reading: ScrapeReading,
   users: ScrapeReading,
-  { scrapeCounting, areScrapesAssumed }: Signals,
+  signals: Signals,
   memory: PollMemory,
 ): NonNullable<ScrapeReading['assumedProbes']> => {
-  const notReady = sumOverRoutes(reading.counts, FAILED_KEY) - sumOverRoutes(users.counts, FAILED_KEY);
-  const ready = subtractRequests(reading, notReady, null, NOT_READY_STATUS);
-  const scrapes =
-    areScrapesAssumed && scrapeCounting === 'counted' ? 0 : countRequestsPerScrape(scrapeCounting, memory);
-  const { requests, failures, counts } = subtractRequests(
-    ready,
-    Math.min(scrapes, ready.requests - users.requests),
-    null,
-  );
+  const notReadyProbes = sumOverRoutes(reading.counts, FAILED_KEY) - sumOverRoutes(users.counts, FAILED_KEY);
+  const withoutNotReady = subtractRequests(reading, notReadyProbes, null, NOT_READY_STATUS);
+  const subtractedSuccesses = withoutNotReady.requests - users.requests;
+  const areScrapesPartOfGuess = signals.areScrapesAssumed && signals.scrapeCounting === 'counted';
+  const certainScrapes = areScrapesPartOfGuess ? 0 : countRequestsPerScrape(signals, memory);
+  const possibleUsers = subtractRequests(withoutNotReady, Math.min(certainScrapes, subtractedSuccesses), null);
   return {
-    requests: Math.max(0, requests - users.requests),
-    failures: failures.map((count, index) => Math.max(0, count - (users.failures[index] ?? 0))),
-    counts: addRouteCounts([counts, scaleRouteCounts(users.counts, -1)]),
+    requests: Math.max(0, possibleUsers.requests - users.requests),
+    failures: possibleUsers.failures.map((count, index) => Math.max(0, count - (users.failures[index] ?? 0))),
+    counts: addRouteCounts([possibleUsers.counts, scaleRouteCounts(users.counts, -1)]),
   };
 };
 
 /**
  * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user
- * requests remain.
+ * requests remain. `assumedScrapes` counts the probes and scrapes that were subtracted without proof that the app
+ * counts them.
  */
 export const withoutProbeRequests = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,
   { version, signals, smokeRequests, mayHaveHadTraffic = () => true }: ProbeOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors; readonly assumedScrapes: number } => {
-  let assumedScrapes = 0;
   if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null)
-    return { readings, cursors, assumedScrapes };
-  const memory: PollMemory = { ...cursors };
-  const periodicSignals = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, memory));
-  const userReadings = readings.map((reading) => {
-    let rest = subtractProbes(reading, memory, version, periodicSignals);
-    if (isGuessingProbes(signals, memory) && (rest.requests > 0 || mayHaveHadTraffic(reading)))
-      rest = { ...rest, assumedProbes: selectAssumedProbes(reading, rest, periodicSignals, memory) };
-    const assumedProbes = rest.assumedProbes?.requests ?? 0;
-    const isScrapeAssumed = rest.requests + assumedProbes < reading.requests && isGuessingScrapes(signals, memory);
-    assumedScrapes += assumedProbes + Number(isScrapeAssumed);
-    return smokeRequests === undefined ? rest : subtractSmokeTests(rest, memory, smokeRequests, signals);
-  });
-  return { readings: userReadings, cursors: memory, assumedScrapes };
+    return { readings, cursors, assumedScrapes: 0 };
+  const memory = createPollMemory(cursors);
+  const expected = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, cursors));
+  const userReadings: ScrapeReading[] = [];
+  let assumedScrapes = 0;
+  for (const reading of readings) {
+    let users = subtractProbes(reading, memory, version, expected);
+    const mayProbesBeUsers = isGuessingProbes(signals, cursors) && (users.requests > 0 || mayHaveHadTraffic(reading));
+    if (mayProbesBeUsers) users = { ...users, assumedProbes: selectAssumedProbes(reading, users, expected, memory) };
+
+    const assumedProbes = users.assumedProbes?.requests ?? 0;
+    const wasScrapeSubtracted = users.requests + assumedProbes < reading.requests;
+    assumedScrapes += assumedProbes + (wasScrapeSubtracted && isGuessingScrapes(signals, memory) ? 1 : 0);
+
+    if (smokeRequests !== undefined) users = subtractSmokeTests(users, memory, smokeRequests, signals);
+    userReadings.push(users);
+  }
+  return { readings: userReadings, cursors: memory.cursors, assumedScrapes };
 };

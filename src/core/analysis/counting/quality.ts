@@ -51,6 +51,7 @@ const countLeaps = (points: Series['points']): number => {
     const previous = points[index - 1]?.[1] ?? value;
     const hasFallen = Math.min(value, previous) < highest;
     highest = Math.max(highest, value);
+    // This is the increase that a single counter would have had, which restarts from 0 when it falls.
     const increase = value < previous ? value : value - previous;
     if (hasFallen && 2 * increase > highest) leaps += 1;
   }
@@ -83,15 +84,17 @@ export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: b
   if (sample.isPartial) return { ...metric, quality: lowerTo('sample') };
   if (!hasDrop && metric.busiestPoints === undefined) return metric;
 
+  // From the first drop on, each pod's points are kept, because one poll has too few to show shared counters.
   const busiestPoints = { ...metric.busiestPoints };
-  const pods = groupByPod(listRequestSeries(sample)).map((series) => {
+  const pointsOfPods: Series['points'][] = [];
+  for (const series of groupByPod(listRequestSeries(sample))) {
     const key = `${version}|${series[0]?.pod ?? ''}`;
     const points = findBusiestPoints(series);
     const earlierPoints = (busiestPoints[key] ?? []).filter(([at]) => at < (points[0]?.[0] ?? 0));
     busiestPoints[key] = [...earlierPoints, ...points].slice(-MAX_POINTS);
-    return busiestPoints[key];
-  });
-  if (areManyShared(pods)) return { ...metric, busiestPoints, quality: lowerTo('unusable') };
+    pointsOfPods.push(busiestPoints[key]);
+  }
+  if (areManyShared(pointsOfPods)) return { ...metric, busiestPoints, quality: lowerTo('unusable') };
   return { ...metric, busiestPoints, quality: lowerTo(hasDrop ? 'sample' : 'complete') };
 };
 

@@ -13,37 +13,35 @@ import { parseSeriesLabels, type Sample, type Series } from '../../../base/model
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { isHttpStatusOrZero, toGrpcCodeName } from '../../../base/promql/statuses.ts';
 import type { Increment } from './increments.ts';
+import { listRequestSeries } from './new-series.ts';
 
 export type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
-/**
- * The counter series that have one role in a metric, such as its requests or its failures. The role also prefixes their
- * keys in the state.
- */
-export interface SeriesGroup {
-  readonly role: 'requests' | 'failures' | 'buckets' | 'sums';
-  readonly series: readonly Series[];
-}
+/** The roles that counter series have in a metric. A role also prefixes the keys of its series in the cursors. */
+export const SERIES_ROLES = ['requests', 'failures', 'buckets', 'sums'] as const;
+export type SeriesRole = (typeof SERIES_ROLES)[number];
+export type ListsByRole<Item> = Readonly<Record<SeriesRole, readonly Item[]>>;
 
 /**
- * Groups a sample's series into requests, failures, histogram buckets and latency sums, with the requests first. The id
- * of each bucket series is prefixed with its bound and a space.
+ * Groups a sample's series into requests, failures, histogram buckets and latency sums. All buckets of a histogram
+ * share one id, so each gets its bound and a space as a prefix.
  */
-export const groupSeriesByRole = (sample: CounterSample): readonly SeriesGroup[] => {
-  if (sample.kind === 'counters')
-    return [
-      { role: 'requests', series: sample.requests },
-      { role: 'failures', series: sample.failures },
-    ];
-  const finite = sample.buckets.filter(({ bound }) => Number.isFinite(bound));
-  return [
-    { role: 'requests', series: sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) },
-    { role: 'buckets', series: finite.map((bucket) => ({ ...bucket, id: `${bucket.bound} ${bucket.id}` })) },
-    { role: 'sums', series: sample.sums ?? [] },
-  ];
+export const groupSeriesByRole = (sample: CounterSample): ListsByRole<Series> => {
+  const requests = listRequestSeries(sample);
+  if (sample.kind === 'counters') return { requests, failures: sample.failures, buckets: [], sums: [] };
+  const buckets = sample.buckets
+    .filter(({ bound }) => Number.isFinite(bound))
+    .map((bucket) => ({ ...bucket, id: `${bucket.bound} ${bucket.id}` }));
+  return { requests, failures: [], buckets, sums: sample.sums ?? [] };
+};
+
+export const parseBucketId = (id: string): { readonly bound: number; readonly histogramId: string } => {
+  const separatorIndex = id.indexOf(' ');
+  return { bound: Number(id.slice(0, separatorIndex)), histogramId: id.slice(separatorIndex + 1) };
 };
 
 interface ReadingOptions {
+  readonly isHistogram: boolean;
   readonly latencyBounds: readonly (number | null)[];
   readonly signals: Signals | undefined;
   readonly listedRoutes: readonly string[];
@@ -52,6 +50,7 @@ interface ReadingOptions {
 interface DraftReading extends Pick<ScrapeReading, 'pod' | 'to'> {
   from: number;
   requests: number;
+  rawRequests: number;
   readonly failures: number[];
   readonly counts: Record<string, number>;
 }
@@ -111,7 +110,7 @@ const addSlowRequestCounts = (
   route: string,
   requests: number,
   bucketCounts: ReadonlyMap<number, number>,
-  { latencyBounds }: ReadingOptions,
+  latencyBounds: ReadingOptions['latencyBounds'],
 ): void => {
   const seriesBounds = [...bucketCounts.keys()].sort((a, b) => a - b);
   const countSlowerThan = (bound: number | undefined): number =>
@@ -123,64 +122,65 @@ const addSlowRequestCounts = (
   }
 };
 
-const buildScrapeKey = ({ to, pod }: Increment): string => `${to}|${pod}`;
-
-/** Groups histogram increments by scrape and series, and then by bucket bound. */
+/** Groups the increments of buckets under the key `TIME|HISTOGRAM`, and then by bound. */
 const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<string, ReadonlyMap<number, number>> => {
-  const buckets = new Map<string, Map<number, number>>();
-  for (const increment of increments) {
-    const at = increment.seriesId.indexOf(' ');
-    const key = `${increment.to}|${increment.seriesId.slice(at + 1)}`;
-    const counts = buckets.get(key) ?? new Map<number, number>();
-    buckets.set(key, counts.set(Number(increment.seriesId.slice(0, at)), increment.amount));
+  const histograms = new Map<string, Map<number, number>>();
+  for (const { seriesId, to, amount } of increments) {
+    const { bound, histogramId } = parseBucketId(seriesId);
+    const key = `${to}|${histogramId}`;
+    const countsByBound = histograms.get(key) ?? new Map<number, number>();
+    countsByBound.set(bound, amount);
+    histograms.set(key, countsByBound);
   }
-  return buckets;
+  return histograms;
 };
 
 /**
- * Merges counter increments into one set of counts per target and scrape. `extracted` holds the increments of each
- * series group, in the order of `groupSeriesByRole`. A scrape with only probe requests is kept, with zero
- * requests.
+ * Merges counter increments into one set of counts per target and scrape, oldest first. A scrape with only probe
+ * requests is kept, with zero requests. `routes` lists the routes that are counted by name so far.
  */
 export const mergeIncrementsByScrape = (
-  sample: CounterSample,
-  extracted: readonly (readonly Increment[])[],
-  options: ReadingOptions,
+  increments: ListsByRole<Increment>,
+  { isHistogram, latencyBounds, signals, listedRoutes }: ReadingOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly routes: readonly string[] } => {
-  const [requests = [], failuresOrBuckets = [], sums = []] = extracted;
   const drafts = new Map<string, DraftReading>();
   const labelsById = new Map<string, RouteAndStatus>();
-  const namedRoutes = new Set(options.listedRoutes);
-  const addIncrements = (
-    increments: readonly Increment[],
-    count: (draft: DraftReading, increment: Increment, route: string) => void,
-  ): void => {
-    for (const increment of increments) {
-      const { pod, from, to, seriesId } = increment;
-      const failures = options.latencyBounds.map(() => 0);
-      const draft = drafts.get(buildScrapeKey(increment)) ?? { pod, from, to, requests: 0, failures, counts: {} };
-      // A series that has just appeared has no earlier scrape, so the scrape interval starts at the latest start among
-      // the target's series.
-      draft.from = Math.max(draft.from, from);
-      drafts.set(buildScrapeKey(increment), draft);
-      const labels = labelsById.get(seriesId) ?? readRouteAndStatus(seriesId, options.signals, namedRoutes);
-      labelsById.set(seriesId, labels);
-      if (labels.route !== null) count(draft, increment, labels.route);
-    }
+  const namedRoutes = new Set(listedRoutes);
+  /** Returns the scrape that an increment belongs to, with the route and status of its series. */
+  const locate = ({ pod, from, to, seriesId }: Increment): RouteAndStatus & { readonly draft: DraftReading } => {
+    const key = `${to}|${pod}`;
+    const failures = latencyBounds.map(() => 0);
+    const draft = drafts.get(key) ?? { pod, from, to, requests: 0, failures, counts: {}, rawRequests: 0 };
+    // A series that has just appeared has no earlier scrape, so the scrape interval starts at the latest start among
+    // the target's series.
+    draft.from = Math.max(draft.from, from);
+    drafts.set(key, draft);
+    const labels = labelsById.get(seriesId) ?? readRouteAndStatus(seriesId, signals, namedRoutes);
+    labelsById.set(seriesId, labels);
+    return { draft, route: labels.route, status: labels.status };
   };
-  const buckets = groupBucketIncrements(sample.kind === 'buckets' ? failuresOrBuckets : []);
-  addIncrements(requests, (draft, { seriesId, to, amount }, route) => {
-    const status = sample.kind === 'counters' ? labelsById.get(seriesId)?.status : null;
+
+  const histograms = groupBucketIncrements(increments.buckets);
+  for (const increment of increments.requests) {
+    const { seriesId, to, amount } = increment;
+    const { draft, route, status } = locate(increment);
+    draft.rawRequests += amount;
+    if (route === null) continue;
     draft.requests += amount;
     addRouteCount(draft, REQUESTS_KEY, route, amount);
-    if (status != null) addRouteCount(draft, status, route, amount);
-    if (sample.kind === 'buckets')
-      addSlowRequestCounts(draft, route, amount, buckets.get(`${to}|${seriesId}`) ?? new Map(), options);
-  });
-  addIncrements(sample.kind === 'counters' ? failuresOrBuckets : [], (draft, { amount }, route) => {
-    draft.failures[0] = (draft.failures[0] ?? 0) + amount;
-    addRouteCount(draft, FAILED_KEY, route, amount);
-  });
-  addIncrements(sums, (draft, { amount }, route) => addRouteCount(draft, LATENCY_SUM_KEY, route, amount));
+    const bucketCounts = histograms.get(`${to}|${seriesId}`);
+    if (isHistogram) addSlowRequestCounts(draft, route, amount, bucketCounts ?? new Map(), latencyBounds);
+    else if (status !== null) addRouteCount(draft, status, route, amount);
+  }
+  for (const increment of increments.failures) {
+    const { draft, route } = locate(increment);
+    if (route === null) continue;
+    draft.failures[0] = (draft.failures[0] ?? 0) + increment.amount;
+    addRouteCount(draft, FAILED_KEY, route, increment.amount);
+  }
+  for (const increment of increments.sums) {
+    const { draft, route } = locate(increment);
+    if (route !== null) addRouteCount(draft, LATENCY_SUM_KEY, route, increment.amount);
+  }
   return { readings: [...drafts.values()].sort((a, b) => a.to - b.to), routes: [...namedRoutes] };
 };

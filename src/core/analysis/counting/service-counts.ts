@@ -13,10 +13,10 @@ import {
 } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
-import { sumBy } from '../../../base/util/sums.ts';
+import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { computeFailureRatio } from '../statistics/evidence.ts';
-import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
+import { getLastScrapeTime, MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
 import { groupByPod } from './intervals.ts';
 
 /** The count name of a symptom that covers every 3xx and 4xx status. */
@@ -28,6 +28,7 @@ export const UNANSWERED: Symptom = { signal: 'unanswered', countKind: REQUESTS_K
 /** Returns the count name of the failed or slow requests in a metric's sequential test with this index. */
 export const toStreamCountName = (index: number): string => `stream-${index}`;
 
+/** Counts the responses with a symptom. A 3xx or 4xx status counts under its group, and under all client errors. */
 export const countSymptom = (counts: RouteCounts, { countKind, route }: Pick<Symptom, 'countKind' | 'route'>): number =>
   sumMatchingCounts(counts, (name, countRoute) => {
     if (route !== null && route !== countRoute) return false;
@@ -50,8 +51,10 @@ export const sumScrapeReadings = (readings: readonly ScrapeReading[]): RouteCoun
 
 /** Returns the whole rollout's counts of the version that is not under test. That is stable, until it is updated. */
 export const sumReferenceCounts = ({ counts, streams, sickPod, versionUnderTest }: MetricState): RouteCounts => {
-  if (versionUnderTest === 'stable')
-    return { ...counts?.canary, ...toStreamCounts(streams.map(({ total }) => total.canary.failures)) };
+  if (versionUnderTest === 'stable') {
+    const canaryFailures = streams.map(({ total }) => total.canary.failures);
+    return { ...counts?.canary, ...toStreamCounts(canaryFailures) };
+  }
   const stable = counts?.stable ?? {};
   // The counts start again when a sick pod is found, but the totals of the sequential tests go on.
   const countFailures = ({ total }: EvidenceStream): number =>
@@ -86,10 +89,10 @@ export const sumServiceCounts = (metric: MetricState, isSelected: (scrape: Scrap
 /** Returns the time for which every scrape target has been observed since `since`. It is 0 until all were scraped. */
 export const computeObservedMs = (metric: MetricState, since: Ms, scrapeMs: Ms): Ms => {
   const targets = listScrapesByTarget(metric, () => true);
-  const newest = Math.max(0, ...targets.map((scrapes) => scrapes.at(-1)?.to ?? 0));
-  const observedTimes = targets
-    .filter((scrapes) => newest - (scrapes.at(-1)?.to ?? 0) <= MAX_SCRAPE_INTERVALS_APART * scrapeMs)
-    .map((scrapes) => sumScrapedMs(scrapes.filter(({ from }) => from >= since)));
+  const newest = maxBy(targets, getLastScrapeTime);
+  const maxLagMs = MAX_SCRAPE_INTERVALS_APART * scrapeMs;
+  const liveTargets = targets.filter((scrapes) => newest - getLastScrapeTime(scrapes) <= maxLagMs);
+  const observedTimes = liveTargets.map((scrapes) => sumScrapedMs(scrapes.filter(({ from }) => from >= since)));
   return observedTimes.length === 0 ? 0 : Math.min(...observedTimes);
 };
 

@@ -21,6 +21,7 @@ export const sumCountsPerVersion = (list: readonly CountsPerVersion[]): CountsPe
 export const sumUnjudgedSlots = (slots: QueryWindow['slots']): CountsPerVersion =>
   sumCountsPerVersion(slots.filter(({ hasFailed }) => !hasFailed).map(({ counts }) => counts));
 
+/** Sums the requests of the whole release so far, except those that have failed a measurement. */
 export const sumReleaseCounts = ({ earlierCounts, slots }: QueryWindow): CountsPerVersion =>
   sumCountsPerVersion([earlierCounts, sumUnjudgedSlots(slots)]);
 

@@ -22,6 +22,7 @@ export interface StableUpdateWindow {
 /** The log-likelihood ratio at which the old version counts as failing more often than the canary did. */
 const MIN_LOG_ODDS_OF_FIX = Math.log(5);
 
+/** True if stable failed clearly more often than the canary, as before a fix, or if nothing was counted. */
 const mayOldVersionFailMoreOften = ({ counts }: MetricState): boolean => {
   if (counts === undefined) return true;
   const toRate = (version: VersionRole): EventRate => ({

@@ -12,7 +12,9 @@ import { getStepWeightVerifiedAt } from '../../../base/model/trickle.ts';
 import { isWorker } from '../../../base/model/worker.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { getLastScrapeTime } from './alignment.ts';
 import { countUnscrapedCanaryPods, getNewestScrapeTime } from './failed-scrapes.ts';
+import { listSeenPods } from './increments.ts';
 import { computeOverlapMs, groupByPod } from './intervals.ts';
 
 const MAX_STORED_STEPS = 20;
@@ -27,15 +29,17 @@ const MAX_STRAY_REQUEST_SHARE = 0.03;
  * Lists when each of a version's pods was first scraped. The list is empty for a router's series, which name no pods.
  */
 export const listFirstPodScrapeTimes = (
-  { plan: { target }, analysis: { rechecks = [], disruptions = [] } }: Rollout,
+  { plan, analysis }: Rollout,
   { cursors }: MetricState,
   version: VersionRole,
 ): readonly Ms[] => {
-  const keyPrefix = `pod|${version}|${version === 'canary' ? target.canaryDeployment : target.deployment}-`;
-  // The pods from before a control or a disruption are gone.
-  const controlEnd = rechecks.findLast(({ control }) => control)?.control?.replacedAt ?? 0;
-  const since = version === 'canary' ? Math.max(controlEnd, disruptions.at(-1)?.startedAt ?? 0) : 0;
-  return Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(keyPrefix) && at >= since ? [at] : []));
+  const deployment = version === 'canary' ? plan.target.canaryDeployment : plan.target.deployment;
+  const pods = listSeenPods(cursors, version).filter(({ name }) => name.startsWith(`${deployment}-`));
+  // The canary's pods from before a control or a disruption are gone.
+  const controlEnd = analysis.rechecks?.findLast(({ control }) => control)?.control?.replacedAt ?? 0;
+  const disruptedAt = analysis.disruptions?.at(-1)?.startedAt ?? 0;
+  const since = version === 'canary' ? Math.max(controlEnd, disruptedAt) : 0;
+  return pods.map(({ firstSeenAt }) => firstSeenAt).filter((at) => at >= since);
 };
 
 /**
@@ -48,42 +52,48 @@ export const computeScrapedPodShare = (rollout: Rollout, metric: MetricState, ve
 };
 
 interface WeightPeriod {
-  readonly step: number;
+  /** The index of the step that the period's requests count towards, or null if they count towards none. */
+  readonly step: number | null;
   readonly from: Ms;
   readonly to: Ms;
   /** The canary's weight, from 0 to 1. */
   readonly weight: number;
 }
 
-/**
- * Lists the period during which each weight applied. The periods before the first weight, after the last step and
- * during a recheck have the step -1. So has a weight that is not yet confirmed, because the router may still be sending
- * the previous one.
- */
-const listCanaryWeightTimeRanges = ({ record: { steps }, phase, traffic, analysis }: Rollout): WeightPeriod[] => {
+/** Returns when a step's own weight began. During a trickle, it has not begun yet. */
+const getStepWeightStart = (step: Rollout['record']['steps'][number]): Ms =>
+  getStepWeightVerifiedAt(step) ?? (step.trickle ? Infinity : step.startedAt);
+
+/** Divides all time into periods with one weight each: before the first weight, the trickle, each step, and after. */
+const listWeightPeriods = ({ record: { steps }, phase, traffic }: Rollout): WeightPeriod[] => {
   const [first] = steps;
-  const firstAt = first?.verifiedAt ?? first?.startedAt ?? 0;
-  const starts = steps.map((step) => getStepWeightVerifiedAt(step) ?? (step.trickle ? Infinity : step.startedAt));
-  const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
-  let periods: WeightPeriod[] = [
-    { step: -1, from: 0, to: firstAt, weight: 0 },
-    { step: -1, from: firstAt, to: starts[0] ?? 0, weight: (first?.trickle?.weight ?? 0) / ALL_TRAFFIC },
-    ...steps.map(({ weight, verifiedAt }, step) => ({
-      step: verifiedAt === null ? -1 : step,
-      from: starts[step] ?? 0,
-      to: starts[step + 1] ?? end,
-      weight: (verifiedAt === null ? (steps[step - 1]?.weight ?? 0) : weight) / ALL_TRAFFIC,
-    })),
-    { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.desired.canary === ALL_TRAFFIC) },
+  const firstWeightAt = first?.verifiedAt ?? first?.startedAt ?? 0;
+  const starts = steps.map(getStepWeightStart);
+  const end = phase === 'progressing' ? Infinity : (steps.at(-1)?.endedAt ?? Infinity);
+  const periods: WeightPeriod[] = [
+    { step: null, from: 0, to: firstWeightAt, weight: 0 },
+    { step: null, from: firstWeightAt, to: starts[0] ?? 0, weight: (first?.trickle?.weight ?? 0) / ALL_TRAFFIC },
   ];
-  for (const { startedAt: since, restoredAt } of listPeriodsWithoutCanary(analysis)) {
-    const until = restoredAt ?? Number.POSITIVE_INFINITY;
-    const remainingPeriods = periods.flatMap((period) => [
-      { ...period, to: Math.min(period.to, since) },
-      { ...period, from: Math.max(period.from, until) },
+  for (const [index, { weight, verifiedAt }] of steps.entries()) {
+    const range = { from: starts[index] ?? 0, to: starts[index + 1] ?? end };
+    if (verifiedAt !== null) periods.push({ ...range, step: index, weight: weight / ALL_TRAFFIC });
+    // Until a weight is confirmed, the router may still be sending the previous one.
+    else periods.push({ ...range, step: null, weight: (steps[index - 1]?.weight ?? 0) / ALL_TRAFFIC });
+  }
+  periods.push({ step: null, from: end, to: Infinity, weight: traffic.desired.canary === ALL_TRAFFIC ? 1 : 0 });
+  return periods;
+};
+
+/** Cuts each time without a canary, such as a recheck, out of the periods, and adds it as a period at weight 0. */
+const withPausedPeriods = (stepPeriods: readonly WeightPeriod[], { analysis }: Rollout): readonly WeightPeriod[] => {
+  let periods = stepPeriods;
+  for (const { startedAt, restoredAt } of listPeriodsWithoutCanary(analysis)) {
+    const pause = { step: null, from: startedAt, to: restoredAt ?? Infinity, weight: 0 };
+    const partsAroundPause = periods.flatMap((period) => [
+      { ...period, to: Math.min(period.to, pause.from) },
+      { ...period, from: Math.max(period.from, pause.to) },
     ]);
-    const pause = { step: -1, from: since, to: until, weight: 0 };
-    periods = [...remainingPeriods, pause].filter(({ from, to }) => to > from);
+    periods = [...partsAroundPause, pause].filter(({ from, to }) => to > from);
   }
   return periods;
 };
@@ -109,14 +119,16 @@ const estimateRequestsInTimeRange = (
   slice: WeightPeriod,
   periods: readonly WeightPeriod[],
 ): number => {
-  const computeExposure = (reading: ScrapeReading, period: WeightPeriod): number => {
+  const computeWeightedMs = (reading: ScrapeReading, period: WeightPeriod): number => {
     const share = version === 'canary' ? period.weight : 1 - period.weight;
     const isShareSteady = share > 0 && didClientsKeepTheirVersion(rollout, reading);
     return computeOverlapMs(reading, period) * (isShareSteady ? 1 : share);
   };
   return sumBy(readings, (reading) => {
-    const exposure = computeExposure(reading, slice);
-    return exposure && (reading.requests * exposure) / sumBy(periods, (period) => computeExposure(reading, period));
+    const inSlice = computeWeightedMs(reading, slice);
+    if (inSlice === 0) return 0;
+    const inWholeScrape = sumBy(periods, (period) => computeWeightedMs(reading, period));
+    return (reading.requests * inSlice) / inWholeScrape;
   });
 };
 
@@ -125,7 +137,7 @@ const FAILED_SCRAPE_INTERVALS = 2;
 
 /** Returns the time up to which all live scrape targets have been counted. */
 const getTimeAllTargetsWereScraped = (readings: readonly ScrapeReading[], scrapeMs: Ms): Ms => {
-  const lastScrapeTimes = [...new Map(readings.map(({ pod, to }) => [pod, to])).values()];
+  const lastScrapeTimes = groupByPod(readings).map(getLastScrapeTime);
   const oldest = Math.max(...lastScrapeTimes) - FAILED_SCRAPE_INTERVALS * scrapeMs;
   return Math.min(...lastScrapeTimes.filter((at) => at >= oldest));
 };
@@ -140,7 +152,8 @@ const isCanaryStillIdle = ({ plan, observation }: Rollout, silence: TrafficCount
   const { pod, sticky } = MAX_STRAY_REQUESTS_PER_MINUTE;
   const perMinute = hasStickySessions(plan.target) ? sticky : pod * (observation?.canary?.ready || 1);
   const maxByShare = Math.max(0.5, MAX_STRAY_REQUEST_SHARE * silence.expectedRequests);
-  return silence.answered <= Math.min(maxByShare, 1 + (perMinute * silence.ms) / 60_000);
+  const maxByTime = 1 + (perMinute * silence.ms) / 60_000;
+  return silence.answered <= Math.min(maxByShare, maxByTime);
 };
 
 /** Sums the time for which each of the canary's own pods was counted. A pod may have several scrape targets. */
@@ -151,6 +164,7 @@ const sumCanaryPodMs = ({ plan }: Rollout, readings: readonly ScrapeReading[], s
   return sumBy(pods, (scrapes) => Math.min(slice.to - slice.from, sumScrapedMs(scrapes)));
 };
 
+/** Adds requests to their step's totals, and to the canary's current silence, which ends once it answers enough. */
 const addRequestsToStepTraffic = (
   rollout: Rollout,
   before: TrafficCounts,
@@ -180,45 +194,58 @@ const addRequestsToStepTraffic = (
   };
 };
 
+const canCountStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
+  if (!isCountingResponses(spec) || metric.versionUnderTest !== 'canary' || isCountingMatchStep(rollout)) return false;
+  // The weights of Flagger and Argo Rollouts are only known from their status, which is some seconds late.
+  if (rollout.plan.controller !== undefined) return false;
+  // Full load is compared with the last step, so a scrape that spans both must not lower that step's counts.
+  if (rollout.traffic.desired.canary === ALL_TRAFFIC) return false;
+  // Counting waits until every ready canary pod has been scraped. A new pod gets requests some seconds before its first
+  // scrape, so the canary would otherwise appear to serve too few.
+  return computeScrapedPodShare(rollout, metric, 'canary') >= 1;
+};
+
+/**
+ * Returns the time range that both versions' scrapes cover and that was not counted yet, or null to wait for more
+ * scrapes. A range that is empty is skipped for good.
+ */
+const findRangeToCount = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): { from: Ms; to: Ms } | null => {
+  const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
+  if (canary[0] === undefined || stable[0] === undefined) return null;
+  const scrapeMs = spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs;
+  const from = Math.max(metric.traffic?.countedUntil ?? 0, canary[0].from, stable[0].from);
+  const to = Math.min(getTimeAllTargetsWereScraped(canary, scrapeMs), getTimeAllTargetsWereScraped(stable, scrapeMs));
+  if (to <= from) return null;
+  // In the first scrape interval, some of stable's pods have no counts yet, and the total would come out too low.
+  if (metric.traffic === undefined && getNewestScrapeTime(metric) < from + scrapeMs) return null;
+  // The time in which a pod's scrapes fail is left out for both versions.
+  if (countUnscrapedCanaryPods(rollout, metric, FAILED_SCRAPE_INTERVALS * scrapeMs) > 0) return { from: to, to };
+
+  // Unless probes are told apart, a pod's requests before its first scrape are left out, and that small loss would look
+  // like hangs. The team's own counters also lack the time that `ignore-first` leaves out.
+  const { ignoreFirstMs } = rollout.plan.analysis;
+  const lacksFirstRequests = spec.work === 'requests' && spec.signals === undefined;
+  const lacksIgnoredTime = spec.origin === 'counters' && ignoreFirstMs > 0;
+  if (!lacksFirstRequests && !lacksIgnoredTime) return { from, to };
+  const podStarts = listFirstPodScrapeTimes(rollout, metric, 'canary').map((at) => at + ignoreFirstMs);
+  return { from: Math.max(from, ...podStarts), to };
+};
+
 /**
  * Adds a metric's new requests to each step's totals for canary and stable. It counts only up to the time
  * until which all targets have been scraped.
  */
 export const countStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): MetricState => {
+  if (!canCountStepTraffic(rollout, spec, metric)) return metric;
+  const range = findRangeToCount(rollout, spec, metric);
+  if (range === null) return metric;
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
-  const { controller, timings } = rollout.plan;
-  const scrapeMs = spec.provider?.bucketMs ?? timings.counterIntervalMs;
-  // Traffic is not counted by step under Flagger or Argo Rollouts, because their weights are only known from their
-  // status, which is some seconds late.
-  if (!isCountingResponses(spec) || controller !== undefined || isCountingMatchStep(rollout)) return metric;
-  if (metric.versionUnderTest !== 'canary' || canary.length === 0 || stable.length === 0) return metric;
-  // Full load is compared with the last step, so a scrape that spans both must not lower that step's counts.
-  if (rollout.traffic.desired.canary === ALL_TRAFFIC) return metric;
-  // Counting waits until every ready canary pod has been scraped. A new pod gets requests some seconds before its first
-  // scrape, so the canary would otherwise appear to serve too few.
-  if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
-  const countedUntil = Math.min(
-    ...[canary, stable].map((readings) => getTimeAllTargetsWereScraped(readings, scrapeMs)),
-  );
-  const before = metric.traffic ?? { countedUntil: 0, countsByStep: [], silence: NO_SILENCE };
-  let from = Math.max(before.countedUntil, canary[0]?.from ?? 0, stable[0]?.from ?? 0);
-  // In the first scrape interval, some of stable's pods have no counts yet, and the total would come out too low.
-  if (countedUntil <= from || (metric.traffic === undefined && getNewestScrapeTime(metric) < from + scrapeMs))
-    return metric;
-  // The time in which a pod's scrapes fail is left out for both versions.
-  if (countUnscrapedCanaryPods(rollout, metric, FAILED_SCRAPE_INTERVALS * scrapeMs) > 0) from = countedUntil;
-  // Unless probes are told apart, a pod's requests before its first scrape are left out, and that small loss would look
-  // like hangs. The team's own counters also lack the time that `ignore-first` leaves out.
-  const { ignoreFirstMs } = rollout.plan.analysis;
-  const lacksFirstRequests = spec.work === 'requests' && spec.signals === undefined;
-  if (lacksFirstRequests || (spec.origin === 'counters' && ignoreFirstMs > 0))
-    from = Math.max(from, ...listFirstPodScrapeTimes(rollout, metric, 'canary').map((at) => at + ignoreFirstMs));
-
-  const periods = listCanaryWeightTimeRanges(rollout);
-  let traffic = before;
+  const periods = withPausedPeriods(listWeightPeriods(rollout), rollout);
+  let traffic = metric.traffic ?? { countedUntil: 0, countsByStep: [], silence: NO_SILENCE };
   for (const period of periods) {
-    const slice = { ...period, from: Math.max(from, period.from), to: Math.min(countedUntil, period.to) };
-    if (slice.step < 0 || slice.to <= slice.from || slice.weight === 0 || slice.weight === 1) continue;
+    const slice = { ...period, from: Math.max(range.from, period.from), to: Math.min(range.to, period.to) };
+    const isTrafficSplit = slice.weight > 0 && slice.weight < 1;
+    if (slice.step === null || slice.to <= slice.from || !isTrafficSplit) continue;
     const added = {
       step: slice.step,
       ms: slice.to - slice.from,
@@ -228,5 +255,5 @@ export const countStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric:
     };
     traffic = addRequestsToStepTraffic(rollout, traffic, added, slice.weight);
   }
-  return { ...metric, traffic: { ...traffic, countedUntil } };
+  return { ...metric, traffic: { ...traffic, countedUntil: range.to } };
 };

@@ -36,6 +36,7 @@ export const recordReportFigures = (
   return { timeline, stepHistogram: { ...before, [version]: mergeRoutes([before[version], ...added]) } };
 };
 
+/** Adds one version's scrapes to the metric's chart, each as a period of at least a millisecond. */
 export const addScrapesToTimeline = (
   { plan }: Rollout,
   spec: PlannedMetric,
@@ -72,6 +73,7 @@ export const addMeasurementToTimeline = (
   return addValuesToTimeline(timeline, values, from, now);
 };
 
+/** Adds one measured value of each version to the chart. A version without a value gets a gap. */
 export const addValuesToTimeline = (
   timeline: MetricTimeline | undefined,
   values: MetricState['lastValues'],

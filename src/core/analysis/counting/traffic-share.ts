@@ -4,7 +4,8 @@ import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { sumScrapedCounts } from './counting.ts';
+import { type PollCounts, sumScrapedCounts } from './counting.ts';
+import { countScrapesPerPod } from './direct-scrape.ts';
 import type { CountingGap } from './increments.ts';
 import { groupByPod, measureTimeSpan } from './intervals.ts';
 import { NO_PENDING_SHARE } from './metric-state.ts';
@@ -39,22 +40,30 @@ export const updateObservedTrafficShare = (metric: MetricState, gaps: readonly C
  * different moments, so scrapes are counted per pod and not by distinct timestamps.
  */
 export const recordRequestsForTrafficShare = (
-  { pendingShare: unshared, idleScrapes }: MetricState,
+  metric: MetricState,
   version: VersionRole,
-  verifiedReadings: readonly ScrapeReading[],
-  pods: number,
-  scrapesByPod: readonly number[],
-): Pick<MetricState, 'pendingShare' | 'idleScrapes'> => {
-  const { requests } = sumScrapedCounts(verifiedReadings);
-  const { durationMs = NO_TIME } = unshared;
-  const pendingShare = {
-    ...unshared,
-    [version]: unshared[version] + requests,
-    durationMs: { ...durationMs, [version]: durationMs[version] + computeMeanScrapedMsPerPod(verifiedReadings, pods) },
-  };
-  if (version === 'stable' || verifiedReadings.length === 0) return { pendingShare, idleScrapes };
+  { readings, scrapedPodCount }: Pick<PollCounts, 'readings' | 'scrapedPodCount'>,
+  { weightVerifiedAt, providerScrapeMs }: ShareTimings,
+): MetricState => {
+  const scrapes = readings.filter(({ from }) => weightVerifiedAt !== null && from >= weightVerifiedAt);
+  const { requests } = sumScrapedCounts(scrapes);
+  const before = metric.pendingShare;
+  const durationMs = { ...(before.durationMs ?? NO_TIME) };
+  durationMs[version] += computeMeanScrapedMsPerPod(scrapes, scrapedPodCount);
+  const pendingShare = { ...before, [version]: before[version] + requests, durationMs };
+  if (version === 'stable' || scrapes.length === 0) return { ...metric, pendingShare };
+
+  const scrapesPerPod = countScrapesPerPod(scrapes, providerScrapeMs);
   return {
-    pendingShare: { ...pendingShare, scrapes: unshared.scrapes + Math.max(...scrapesByPod) },
-    idleScrapes: requests > 0 ? 0 : idleScrapes + Math.min(...scrapesByPod),
+    ...metric,
+    pendingShare: { ...pendingShare, scrapes: before.scrapes + Math.max(...scrapesPerPod) },
+    idleScrapes: requests > 0 ? 0 : metric.idleScrapes + Math.min(...scrapesPerPod),
   };
 };
+
+interface ShareTimings {
+  /** Only scrapes that began after the router confirmed the weight count. It is null until then. */
+  readonly weightVerifiedAt: Ms | null;
+  /** The metrics provider's scrape interval if the action also scrapes the pods directly, and otherwise null. */
+  readonly providerScrapeMs: Ms | null;
+}

@@ -8,7 +8,13 @@ import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { ANSI_COLOUR_CODES, type LogLine } from './error-events.ts';
-import { findLogMessage, findRequestPath, parseFieldsRequest, parseLogFields } from './request-fields.ts';
+import {
+  findLogMessage,
+  findRequestPath,
+  type LogFields,
+  parseFieldsRequest,
+  parseLogFields,
+} from './request-fields.ts';
 import type { RequestLine } from './request-line.ts';
 import { parseTextRequest } from './request-text.ts';
 
@@ -19,28 +25,41 @@ export interface LoggedRequest extends RequestLine {
   readonly at: Ms;
 }
 
+/**
+ * Returns the path with which a request started, if this line ends it. Fastify 5 logs the path when a request starts,
+ * and the status when it ends (lib/log-controller.js). `openPaths` holds the paths of the requests in between.
+ */
+const trackOpenRequest = (openPaths: Map<string, string>, fields: LogFields): string | null => {
+  const id = `${fields.get('pid')} ${fields.get('reqid')}`.slice(0, 100);
+  const path = fields.has('reqid') ? findRequestPath(fields) : null;
+  if (path !== null && !openPaths.has(id)) openPaths.set(id, path);
+  const [oldestId = ''] = openPaths.keys();
+  if (openPaths.size > MAX_OPEN_REQUESTS) openPaths.delete(oldestId);
+  if (!fields.has('responsetime')) return null;
+  const startedPath = openPaths.get(id) ?? null;
+  openPaths.delete(id);
+  return startedPath;
+};
+
+const toPlainText = (text: string): string => text.replace(ANSI_COLOUR_CODES, '').trim();
+
 /** Creates a parser for the lines of one log, in their order. It returns null for a line that ends no request. */
 export const createRequestLineParser = (): ((text: string) => RequestLine | null) => {
-  // Fastify 5 logs the path when a request starts, and the status when it ends (lib/log-controller.js).
-  const pathsById = new Map<string, string>();
+  const openPaths = new Map<string, string>();
   return (line) => {
     if (line.length > MAX_LINE_LENGTH) return null;
-    const text = line.replace(ANSI_COLOUR_CODES, '').trim();
-    // A line of text can contain fields, in its query string or user agent.
-    const request = text.startsWith('{') ? null : parseTextRequest(text);
-    const fields = request === null ? parseLogFields(text) : null;
-    if (fields === null) return request;
-    const id = `${fields.get('pid')} ${fields.get('reqid')}`.slice(0, 100);
-    const path = fields.has('reqid') ? findRequestPath(fields) : null;
-    if (path !== null && !pathsById.has(id)) pathsById.set(id, path);
-    if (pathsById.size > MAX_OPEN_REQUESTS) pathsById.delete(pathsById.keys().next().value ?? '');
-    const isEnd = fields.has('responsetime');
-    const fieldsRequest = parseFieldsRequest(fields, isEnd ? (pathsById.get(id) ?? null) : null);
-    if (isEnd) pathsById.delete(id);
-    return fieldsRequest ?? parseTextRequest(findLogMessage(fields).replace(ANSI_COLOUR_CODES, '').trim());
+    const text = toPlainText(line);
+    // Text formats come first, because a line of text can contain fields, in its query string or user agent.
+    const textRequest = text.startsWith('{') ? null : parseTextRequest(text);
+    if (textRequest !== null) return textRequest;
+    const fields = parseLogFields(text);
+    if (fields === null) return null;
+    const startedPath = trackOpenRequest(openPaths, fields);
+    return parseFieldsRequest(fields, startedPath) ?? parseTextRequest(toPlainText(findLogMessage(fields)));
   };
 };
 
+/** Ranks a logger by what its lines show. A duration is worth more than a user agent. */
 const rankDetail = ([request]: readonly RequestLine[]): number =>
   2 * Number(request?.seconds != null) + Number(request?.userAgent != null);
 
@@ -48,13 +67,15 @@ const rankDetail = ([request]: readonly RequestLine[]): number =>
  * Keeps one line of a request that two loggers have logged, such as nginx and php-fpm. For each status, the format with
  * the most lines counts. A status that only one of them logs is therefore kept.
  */
-const withoutSecondLoggers = (requests: readonly LoggedRequest[]): readonly LoggedRequest[] =>
-  [...Map.groupBy(requests, ({ status }) => status).values()]
-    .flatMap((sameStatus) => {
-      const formats = [...Map.groupBy(sameStatus, ({ format }) => format).values()];
-      return formats.sort((a, b) => b.length - a.length || rankDetail(b) - rankDetail(a))[0] ?? [];
-    })
-    .sort((a, b) => a.at - b.at);
+const withoutSecondLoggers = (requests: readonly LoggedRequest[]): readonly LoggedRequest[] => {
+  const linesByStatus = [...Map.groupBy(requests, ({ status }) => status).values()];
+  const keptLines = linesByStatus.flatMap((lines) => {
+    const linesByLogger = [...Map.groupBy(lines, ({ format }) => format).values()];
+    const [best = []] = linesByLogger.sort((a, b) => b.length - a.length || rankDetail(b) - rankDetail(a));
+    return best;
+  });
+  return keptLines.sort((a, b) => a.at - b.at);
+};
 
 /** The user agents of the kubelet, of metrics scrapers, of load balancers' health checks, and of this action. */
 const MACHINE_AGENT_PATTERN =
@@ -82,31 +103,39 @@ export interface AccessLogLines {
   readonly hasProbes: boolean;
 }
 
+/** For each path, how many probes were due and not yet seen at the time of its last request. */
+type DueProbesByPath = Map<string, { readonly at: Ms; readonly count: number }>;
+
+/**
+ * Takes one of the probes that are due on a path, and returns false if none is. This is a token bucket, which fills at
+ * the probes' rate and holds two of each.
+ */
+const takeDueProbe = (dueProbes: DueProbesByPath, path: string, at: Ms, probes: readonly PodProbe[]): boolean => {
+  const maxCount = 2 * probes.length;
+  const last = dueProbes.get(path) ?? { at, count: maxCount };
+  const added = sumBy(probes, ({ intervalMs, isStartup }) => (isStartup ? 0 : (at - last.at) / intervalMs));
+  const count = Math.min(maxCount, last.count + added);
+  const isDue = count >= 1;
+  dueProbes.set(path, { at, count: isDue ? count - 1 : count });
+  return isDue;
+};
+
+const isProbe = (request: LoggedRequest, { probes, readySince }: ProbedPod, dueProbes: DueProbesByPath): boolean => {
+  const { path, userAgent, status, at } = request;
+  const pathProbes = probes.filter((probe) => probe.path === path);
+  if (path === null || pathProbes.length === 0) return false;
+  if (userAgent !== null && !PROBE_AGENT_PATTERN.test(userAgent)) return false;
+  if (userAgent?.startsWith('kube-probe') || isProbeRoute(path)) return true;
+  // A pod has no users until it is ready. The time of that condition is rounded down to seconds.
+  if (readySince === null || at < readySince + 1_000) return true;
+  // Without a user agent, a path such as `/` has probes and users. As many successes as are due count as probes.
+  return status < 400 && takeDueProbe(dueProbes, path, at, pathProbes);
+};
+
 /** Creates a reader for one log. Each call takes the lines that follow those of the last call. */
 export const createAccessLogReader = (): ((lines: readonly LogLine[], pod: ProbedPod) => AccessLogLines) => {
   const parseLine = createRequestLineParser();
-  const allowances = new Map<string, { readonly at: Ms; readonly count: number }>();
-
-  /** Without a user agent, a path such as `/` has probes and users. As many successes as are due count as probes. */
-  const takeDueProbe = ({ at, path }: LoggedRequest, probes: readonly PodProbe[]): boolean => {
-    const maxCount = 2 * probes.length;
-    const last = allowances.get(path ?? '') ?? { at, count: maxCount };
-    const added = sumBy(probes, ({ intervalMs, isStartup }) => (isStartup ? 0 : (at - last.at) / intervalMs));
-    const count = Math.min(maxCount, last.count + added);
-    allowances.set(path ?? '', { at, count: count >= 1 ? count - 1 : count });
-    return count >= 1;
-  };
-
-  const isProbe = (request: LoggedRequest, { probes, readySince }: ProbedPod): boolean => {
-    const { path, userAgent, status, at } = request;
-    const pathProbes = probes.filter((probe) => path !== null && probe.path === path);
-    if (pathProbes.length === 0 || (userAgent !== null && !PROBE_AGENT_PATTERN.test(userAgent))) return false;
-    if (userAgent?.startsWith('kube-probe') || isProbeRoute(path ?? '')) return true;
-    // The time of a condition is rounded down to seconds.
-    if (readySince === null || at < readySince + 1_000) return true;
-    return status < 400 && takeDueProbe(request, pathProbes);
-  };
-
+  const dueProbes: DueProbesByPath = new Map();
   return (lines, pod) => {
     const parsed: LoggedRequest[] = [];
     for (const { at, text } of lines) {
@@ -114,10 +143,10 @@ export const createAccessLogReader = (): ((lines: readonly LogLine[], pod: Probe
       if (request !== null) parsed.push({ ...request, at });
     }
     const requests = withoutSecondLoggers(parsed);
-    const others = requests.filter((request) => !isProbe(request, pod));
-    const users = others.filter(
+    const withoutProbes = requests.filter((request) => !isProbe(request, pod, dueProbes));
+    const users = withoutProbes.filter(
       ({ path, userAgent }) => !isProbeRoute(path ?? '') && !MACHINE_AGENT_PATTERN.test(userAgent ?? ''),
     );
-    return { users, requests, hasProbes: others.length < requests.length };
+    return { users, requests, hasProbes: withoutProbes.length < requests.length };
   };
 };

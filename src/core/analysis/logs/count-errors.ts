@@ -1,7 +1,7 @@
 // Counts the error events that one container has logged since the last read.
 
 import type { PodLogCounts } from '../../../base/model/logs.ts';
-import { sumBy } from '../../../base/util/sums.ts';
+import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { findErrorEvents, parseLogLines } from './error-events.ts';
 
@@ -35,8 +35,12 @@ export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts
   const cursor = period.lastLineAt ?? 0;
   const newLines = stampedLines.filter(({ at }) => at > cursor);
   const events = findErrorEvents(stampedLines).filter(({ at }) => at > cursor);
-  const newestAt = newLines.reduce((newest, { at }) => Math.max(newest, at), cursor);
+  const newestAt = Math.max(
+    cursor,
+    maxBy(newLines, ({ at }) => at),
+  );
 
+  // The read may cover more or less time than the period, so its errors are scaled to the period.
   let readMs = period.lastLineAt === null ? computeSinceSeconds(period) * 1_000 : period.durationMs;
   const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
   if (isCut) readMs = Math.min(readMs, newestAt - (newLines[0]?.at ?? newestAt));

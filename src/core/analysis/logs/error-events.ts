@@ -56,11 +56,11 @@ const shortenLogLine = (text: string): string =>
     : `${text.slice(0, MAX_LINE_LENGTH)}${LEVEL_FIELD_PATTERN.exec(text)?.[0] ?? ''}`;
 
 export const splitOffTimestamp = (line: string): LogLine => {
-  const [prefix = '', seconds, fraction, zone] = TIMESTAMP_PATTERN.exec(line) ?? [];
-  return {
-    at: prefix === '' ? 0 : Math.max(0, Date.parse(`${seconds}${zone}`) + Number(fraction) * 1_000 || 0),
-    text: line.slice(prefix.length),
-  };
+  const match = TIMESTAMP_PATTERN.exec(line);
+  if (match === null) return { at: 0, text: line };
+  const [prefix, seconds, fraction, zone] = match;
+  const at = Date.parse(`${seconds}${zone}`) + Number(fraction) * 1_000;
+  return { at: Number.isNaN(at) ? 0 : Math.max(0, at), text: line.slice(prefix.length) };
 };
 
 export const parseLogLines = (log: string): readonly LogLine[] => {
@@ -127,14 +127,17 @@ const startLogRecord = (line: LogLine, kind: LineKind): LogRecord => {
  */
 const MAX_GAP_BELOW_WARNING_MS: Ms = 2;
 
+/** True if a line is part of the record's stack trace, and not the start of another message. */
 const doesLineContinueRecord = (record: LogRecord, { at }: LogLine, kind: LineKind): boolean => {
   if (at - record.lastAt > MAX_TRACE_GAP_MS) return false;
   if (kind === 'indented' || kind === 'blank' || kind === 'cause') return true;
   if (record.expects === 'exception') return kind === 'exception' || kind === 'plain';
-  if (record.expects === 'nothing' || (kind !== 'exception' && kind !== 'traceback')) return false;
+  const startsTrace = kind === 'exception' || kind === 'traceback';
+  if (record.expects === 'nothing' || !startsTrace) return false;
   return record.isError || at - record.lastAt <= MAX_GAP_BELOW_WARNING_MS;
 };
 
+/** Adds a line of a stack trace to its record, and notes which part of the trace may follow. */
 const addLineToRecord = (record: LogRecord, { at, text }: LogLine, kind: LineKind): void => {
   record.lines += 1;
   record.lastAt = at;

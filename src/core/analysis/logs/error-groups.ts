@@ -8,18 +8,22 @@ const MAX_ERROR_GROUPS = 10;
 /** Matches the fields of a structured log line that describe the event. The other fields only give its context. */
 const MESSAGE_FIELD_PATTERN = /\b(?:msg|message|event|err|error|exception|@mt?)"? ?[:=] ?"((?:[^"\\]|\\.)*)/gi;
 
+/** Reduces a log line to the text that all errors of its kind share. Values that may differ become `#`. */
 const fingerprintLogLine = (line: string): string => {
-  const messages = [...line.matchAll(MESSAGE_FIELD_PATTERN)]
-    .map(([, text = '']) => text.replaceAll('\\"', '"'))
-    .join(' ');
-  const text = messages || line;
-  return (text.startsWith('{') ? text : text.replace(/"[^"]*"|\B'[^']*'/g, '#'))
-    .replace(/[\w.@+-]+/g, (word) => (/[\d@]/.test(word) ? '#' : word))
-    .replace(/\s+/g, ' ');
+  const messages = [...line.matchAll(MESSAGE_FIELD_PATTERN)].map(([, text = '']) => text.replaceAll('\\"', '"'));
+  const text = messages.join(' ') || line;
+  // In JSON, all text is quoted.
+  const withoutQuotedValues = text.startsWith('{') ? text : text.replace(/"[^"]*"|\B'[^']*'/g, '#');
+  const withoutIds = withoutQuotedValues.replace(/[\w.@+-]+/g, (word) => (/[\d@]/.test(word) ? '#' : word));
+  return withoutIds.replace(/\s+/g, ' ');
 };
 
-const listErrorTexts = (logs: readonly string[]): readonly string[] =>
-  logs.flatMap((log) => findErrorEvents(parseLogLines(log))).map(({ text }) => text);
+type ErrorsByFingerprint = ReadonlyMap<string, readonly string[]>;
+
+const groupErrorTexts = (logs: readonly string[]): ErrorsByFingerprint => {
+  const texts = logs.flatMap((log) => findErrorEvents(parseLogLines(log))).map(({ text }) => text);
+  return Map.groupBy(texts, fingerprintLogLine);
+};
 
 /**
  * Groups the canary's error events by fingerprint. Errors that stable does not log come first, and otherwise the
@@ -29,12 +33,12 @@ export const groupCanaryLogErrors = (
   canary: readonly string[],
   stable: readonly string[],
 ): readonly LogErrorGroup[] => {
-  const stableFingerprints = new Set(listErrorTexts(stable).map(fingerprintLogLine));
-  return [...Map.groupBy(listErrorTexts(canary), fingerprintLogLine)]
+  const stableErrors = groupErrorTexts(stable);
+  return [...groupErrorTexts(canary)]
     .map(([fingerprint, lines]) => ({
       firstMessage: lines[0] ?? '',
       count: lines.length,
-      isNew: stable.length === 0 ? null : !stableFingerprints.has(fingerprint),
+      isNew: stable.length === 0 ? null : !stableErrors.has(fingerprint),
     }))
     .sort((a, b) => Number(b.isNew) - Number(a.isNew))
     .slice(0, MAX_ERROR_GROUPS);
@@ -43,14 +47,18 @@ export const groupCanaryLogErrors = (
 /** A kind of error is one version's own if the other version logs at most this share of it, as by one lost connection. */
 const MAX_SHARE_OF_OTHER_VERSION = 0.05;
 
+const countOwnErrors = (own: ErrorsByFingerprint, other: ErrorsByFingerprint): number => {
+  let count = 0;
+  for (const [fingerprint, errors] of own) {
+    const otherCount = other.get(fingerprint)?.length ?? 0;
+    if (otherCount <= MAX_SHARE_OF_OTHER_VERSION * errors.length) count += errors.length;
+  }
+  return count;
+};
+
+/** Counts each version's error events of the kinds that the other version hardly logs. */
 export const countUnsharedLogErrors = (canary: readonly string[], stable: readonly string[]): UnsharedLogErrors => {
-  const groupErrors = (logs: readonly string[]) => Map.groupBy(listErrorTexts(logs), fingerprintLogLine);
-  const [canaryErrors, stableErrors] = [groupErrors(canary), groupErrors(stable)];
-  const countOwnErrors = (own: typeof canaryErrors, other: typeof canaryErrors): number => {
-    let count = 0;
-    for (const [fingerprint, { length }] of own)
-      if ((other.get(fingerprint)?.length ?? 0) <= MAX_SHARE_OF_OTHER_VERSION * length) count += length;
-    return count;
-  };
+  const canaryErrors = groupErrorTexts(canary);
+  const stableErrors = groupErrorTexts(stable);
   return { canary: countOwnErrors(canaryErrors, stableErrors), stable: countOwnErrors(stableErrors, canaryErrors) };
 };

@@ -23,14 +23,15 @@ const NESTED_KEY_PATTERN =
 const WRAPPER_KEYS = ['meta', 'context', 'fields', 'extra', 'attributes', 'properties'];
 const MAX_DEPTH = 4;
 
+/** Flattens a JSON object into `fields`. The first value of a key wins, and an array stands for its first item. */
 const collectFields = (object: unknown, prefix: string, depth: number, fields: Map<string, string>): void => {
+  if (depth > MAX_DEPTH) return;
   for (const [name, entry] of Object.entries(asRecord(object))) {
     const key = prefix + normaliseKey(name);
     const value: unknown = Array.isArray(entry) ? entry[0] : entry;
-    if (typeof value !== 'object') {
-      if (!fields.has(key)) fields.set(key, String(value));
-    } else if (depth < MAX_DEPTH && WRAPPER_KEYS.includes(key)) collectFields(value, '', depth + 1, fields);
-    else if (depth < MAX_DEPTH && NESTED_KEY_PATTERN.test(key)) collectFields(value, key, depth + 1, fields);
+    if (typeof value !== 'object') fields.set(key, fields.get(key) ?? String(value));
+    else if (WRAPPER_KEYS.includes(key)) collectFields(value, '', depth + 1, fields);
+    else if (NESTED_KEY_PATTERN.test(key)) collectFields(value, key, depth + 1, fields);
   }
 };
 
@@ -39,10 +40,13 @@ const LOGFMT_TOKEN_PATTERN = /([^\s="]+)(?:=("(?:[^"\\]|\\.)*"?|\S*))?/g;
 /** Returns null if a key is repeated, because an unquoted value from a client may then have added one. */
 const parseLogfmtFields = (text: string): LogFields | null => {
   const fields = new Map<string, string>();
-  for (const { 1: name = '', 2: value, index } of text.matchAll(LOGFMT_TOKEN_PATTERN)) {
+  for (const match of text.matchAll(LOGFMT_TOKEN_PATTERN)) {
+    const [, name = '', value] = match;
     if (value === undefined) continue;
+    const isFirstField = fields.size === 0;
+    if (isFirstField && !isLoggerPrefix(text.slice(0, match.index))) return null;
     const key = normaliseKey(name);
-    if (fields.has(key) || (fields.size === 0 && !isLoggerPrefix(text.slice(0, index)))) return null;
+    if (fields.has(key)) return null;
     fields.set(key, value.startsWith('"') ? value.slice(1, -1) : value);
   }
   return fields;
@@ -53,7 +57,8 @@ const MAX_JSON_PREFIX_LENGTH = 200;
 /** Returns null if the line is neither JSON nor logfmt. Rails and zap's console encoder put a prefix before the JSON. */
 export const parseLogFields = (text: string): LogFields | null => {
   const start = text.slice(0, MAX_JSON_PREFIX_LENGTH).indexOf('{"');
-  if (start < 0 || !text.endsWith('}')) return /method=/i.test(text) ? parseLogfmtFields(text) : null;
+  const isJson = start >= 0 && text.endsWith('}');
+  if (!isJson) return /method=/i.test(text) ? parseLogfmtFields(text) : null;
   if (!isLoggerPrefix(text.slice(0, start))) return null;
   const fields = new Map<string, string>();
   collectFields(parseJson(text.slice(start)), '', 0, fields);
@@ -166,16 +171,20 @@ const toUnit = (word: string): keyof typeof SECONDS_PER_UNIT => {
   return word === 'ns' || word === 'us' ? word : 's';
 };
 
+const NUMBER_PATTERN = /^\d{1,15}(?:\.\d+)?(?:e-\d+)?$/;
+
+/** Returns the duration in seconds, from the first field whose unit is known from its value, key or logger. */
 const findDuration = (fields: LogFields): number | null => {
   for (const [key, value] of fields) {
     const match = DURATION_KEY_PATTERN.exec(key);
     if (match === null) continue;
     const seconds = parseDurationWithUnit(value);
     if (seconds !== null) return seconds;
-    const { unit: word } = match.groups ?? {};
+    const unitInKey = match.groups?.['unit'];
     // A field such as `time_ms` is usually a timestamp.
-    if (!/^\d{1,15}(?:\.\d+)?(?:e-\d+)?$/.test(value) || word === 'human' || key === `time${word}`) continue;
-    const unit = word === undefined ? findKnownUnit(fields, key, value) : toUnit(word);
+    const isTimestamp = key === `time${unitInKey}`;
+    if (isTimestamp || unitInKey === 'human' || !NUMBER_PATTERN.test(value)) continue;
+    const unit = unitInKey === undefined ? findKnownUnit(fields, key, value) : toUnit(unitInKey);
     if (unit !== null) return Number(value) * SECONDS_PER_UNIT[unit];
   }
   return null;
@@ -189,16 +198,27 @@ const findStatus = (fields: LogFields): number | null => {
   return code === undefined ? null : Number(code);
 };
 
-/** `startedPath` is the path from an earlier line of the same request, as Fastify logs it. */
+/**
+ * Identifies a line's logger by the keys that it uses. An error handler's line has other keys than the access log's
+ * line for the same request.
+ */
+const identifyFormat = (fields: LogFields): string => {
+  const statusKeyIndex = STATUS_KEYS.findIndex((key) => fields.has(key));
+  const pathKeyIndex = PATH_KEYS.findIndex((key) => fields.has(key));
+  const hasDuration = fields.keys().some((key) => key !== 'time' && DURATION_KEY_PATTERN.test(key));
+  return `fields ${statusKeyIndex},${pathKeyIndex} ${hasDuration}`;
+};
+
+/**
+ * Returns the incoming request that a line's fields describe, or null. `startedPath` is the path from an earlier line
+ * of the same request, as Fastify logs it.
+ */
 export const parseFieldsRequest = (fields: LogFields, startedPath: string | null): RequestLine | null => {
   const status = findStatus(fields);
   if (status === null || isOutgoingCall(fields)) return null;
   const path = findRequestPath(fields) ?? startedPath;
-  if (path === null && !(fields.has('reqid') && fields.has('responsetime'))) return null;
-  const seconds = findDuration(fields);
-  // An error handler's line has other keys than the access log's line for the same request.
-  const keys = [STATUS_KEYS, PATH_KEYS].map((list) => list.findIndex((key) => fields.has(key)));
-  const isTimed = fields.keys().some((key) => key !== 'time' && DURATION_KEY_PATTERN.test(key));
+  const isFastifyResponse = fields.has('reqid') && fields.has('responsetime');
+  if (path === null && !isFastifyResponse) return null;
   const userAgent = findField(fields, USER_AGENT_KEYS) ?? null;
-  return { format: `fields ${keys.join()} ${isTimed}`, status, path, userAgent, seconds };
+  return { format: identifyFormat(fields), status, path, userAgent, seconds: findDuration(fields) };
 };

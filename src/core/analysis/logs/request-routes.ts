@@ -15,10 +15,8 @@ export const collapsePath = (path: string): string => {
   const segments = path.split('/').filter((segment) => segment !== '');
   const isWord = (segment: string): boolean =>
     segment.length <= MAX_SEGMENT_LENGTH && WORD_SEGMENT_PATTERN.test(segment);
-  return `/${segments
-    .slice(0, MAX_SEGMENTS)
-    .map((segment) => (isWord(segment) ? segment : '*'))
-    .join('/')}`;
+  const routeSegments = segments.slice(0, MAX_SEGMENTS).map((segment) => (isWord(segment) ? segment : '*'));
+  return `/${routeSegments.join('/')}`;
 };
 
 /**
@@ -32,12 +30,15 @@ export const toSiblingsRoute = (route: string): string => `${route.slice(0, rout
 
 /** Returns a line such as `/(route-3f2a) is /checkout` for each opaque name in a text that these logs explain. */
 export const explainOpaqueRoutes = (text: string, logs: readonly string[]): readonly string[] => {
+  if (!text.includes('/(route-')) return [];
   const routes = new Set<string>();
-  for (const log of text.includes('/(route-') ? logs : []) {
+  for (const log of logs) {
     const parseLine = createRequestLineParser();
     for (const line of log.split('\n')) {
       const path = parseLine(splitOffTimestamp(line).text)?.path;
-      if (path != null) routes.add(collapsePath(path)).add(toSiblingsRoute(collapsePath(path)));
+      if (path == null) continue;
+      const route = collapsePath(path);
+      routes.add(route).add(toSiblingsRoute(route));
     }
   }
   const namedRoutes = [...routes].filter((route) => text.includes(toOpaqueRouteName(route)));

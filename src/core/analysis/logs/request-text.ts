@@ -53,6 +53,7 @@ const isServerPrefix = (prefix: string, request: string): boolean => {
   return request.includes('" from ') && isLoggerPrefix(prefix);
 };
 
+/** Parses the formats that quote the request line, as in `10.0.0.1 - - [TIME] "GET /cart HTTP/1.1" 200 512`. */
 const parseQuotedRequest = (text: string): RequestLine | null => {
   const start = REQUEST_START_PATTERN.exec(text.slice(0, MAX_PREFIX_LENGTH))?.index;
   if (start === undefined) return null;
@@ -61,17 +62,20 @@ const parseQuotedRequest = (text: string): RequestLine | null => {
   if (request === undefined || !isServerPrefix(text.slice(0, start), request)) return null;
   const fields = rest.slice(request.length);
   if (SECOND_STATUS_PATTERN.test(fields)) return null;
-  const quotedFields = fields.match(QUOTED_FIELD_PATTERN) ?? [];
+
+  // Only Envoy logs the status 0, if it sent no response. Its user agent is the fourth quoted field from the end:
   // https://www.envoyproxy.io/docs/envoy/latest/configuration/observability/access_log/usage
   const envoyMs = ENVOY_FIELDS_PATTERN.exec(fields)?.[1];
-  if (code === '0' && envoyMs === undefined) return null;
-  const userAgent = quotedFields.at(envoyMs === undefined ? 1 : -4);
+  const isEnvoy = envoyMs !== undefined;
+  if (code === '0' && !isEnvoy) return null;
+  const quotedFields = fields.match(QUOTED_FIELD_PATTERN) ?? [];
+  const quotedUserAgent = isEnvoy ? quotedFields.at(-4) : quotedFields[1];
   return {
     format: `quoted ${Math.min(quotedFields.length, 9)}`,
-    status: Number(code) || STATUS_CLIENT_GAVE_UP,
+    status: code === '0' ? STATUS_CLIENT_GAVE_UP : Number(code),
     path: extractPath(target),
-    userAgent: userAgent?.slice(1, -1) ?? null,
-    seconds: envoyMs === undefined ? findTrailingDuration(fields) : Number(envoyMs) / 1_000,
+    userAgent: quotedUserAgent?.slice(1, -1) ?? null,
+    seconds: isEnvoy ? Number(envoyMs) / 1_000 : findTrailingDuration(fields),
   };
 };
 
@@ -89,11 +93,12 @@ const UNQUOTED_FORMATS = {
   fpm: /^\S+ - \S* \d\d\/\w{3}\/\d{4}:[\d:]{8} [+-]\d{4} "[A-Z]+ (?<target>.*)" (?<code>[1-5]\d\d)(?: [^ "]+ (?<ms>[\d.]+) \d+ [\d.]+%)?$/,
 } as const;
 
+/** Returns the request that a line of plain text describes, or null if it has none of the known formats. */
 export const parseTextRequest = (text: string): RequestLine | null => {
   for (const [format, pattern] of Object.entries(UNQUOTED_FORMATS)) {
-    const { target = '', code, ms, duration = `${ms}ms` } = pattern.exec(text)?.groups ?? {};
+    const { target = '', code, ms, duration = '' } = pattern.exec(text)?.groups ?? {};
     if (code === undefined) continue;
-    const seconds = parseDurationWithUnit(duration);
+    const seconds = parseDurationWithUnit(ms === undefined ? duration : `${ms}ms`);
     return { format, status: Number(code), path: extractPath(target), userAgent: null, seconds };
   }
   return parseQuotedRequest(text);

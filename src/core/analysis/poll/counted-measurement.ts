@@ -1,18 +1,12 @@
 // Measures a recognised query on the requests that were counted, after each poll.
 
 import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
-import type { MetricState } from '../../../base/model/metric.ts';
+import type { MetricState, QueryWindow } from '../../../base/model/metric.ts';
 import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { RecognisedGate } from '../../../base/model/query-gate.ts';
 import { computeQueryValue, formatQueryValue } from '../../../base/model/query-value.ts';
-import {
-  addRouteCounts,
-  mergeRoutes,
-  type RouteCounts,
-  type ScrapeReading,
-  sumOverRoutes,
-} from '../../../base/model/readings.ts';
+import { addRouteCounts, mergeRoutes, type RouteCounts, sumOverRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { formatCount, formatDuration, formatVersionName } from '../../../base/util/format.ts';
@@ -55,9 +49,12 @@ const describeBreach = (gate: RecognisedGate, counts: ComparedCounts, subject: V
   const reference = computeQueryValue(gate.formula, counts.reference);
   if (value === null) return null;
   const result = checkThresholds(gate, value, reference, subject);
+  if (result.kind === 'fine') return null;
   if (result.kind === 'failed') return `${gate.isServiceWide ? "the service's" : subject} ${result.why}`;
-  if (result.kind === 'fine' || reference !== 0 || value <= 0) return null;
-  return `${subject} ${formatQueryValue(gate, value)} exceeds ${formatVersionName(getOtherVersion(subject))}'s ${formatQueryValue(gate, 0)}`;
+  // A relative threshold cannot be computed against 0, but any positive value exceeds it.
+  if (reference !== 0 || value <= 0) return null;
+  const otherName = formatVersionName(getOtherVersion(subject));
+  return `${subject} ${formatQueryValue(gate, value)} exceeds ${otherName}'s ${formatQueryValue(gate, 0)}`;
 };
 
 const formatRequestCounts = ({ formula }: RecognisedGate, counts: RouteCounts): string => {
@@ -81,32 +78,113 @@ const fillWithPerfectRequests = (
   if (stage.verifiedAt === null) return counts;
   const fullMs = Math.min(windowMs, plan.timings.minWindowMs, plan.steps[step]?.intervalMs ?? windowMs);
   const scrapedAt = metric.recentScrapes?.readings[metric.versionUnderTest].at(-1)?.to ?? 0;
-  const missingShare = Math.max(0, fullMs / Math.max(1_000, scrapedAt - stage.verifiedAt) - 1);
-  const perfect = { [toCountKey(REQUESTS_KEY, '')]: missingShare * sumOverRoutes(counts.subject, REQUESTS_KEY) };
+  const elapsedMs = Math.max(1_000, scrapedAt - stage.verifiedAt);
+  const requestsToCome = Math.max(0, fullMs / elapsedMs - 1) * sumOverRoutes(counts.subject, REQUESTS_KEY);
+  const perfect = { [toCountKey(REQUESTS_KEY, '')]: requestsToCome };
   return { ...counts, subject: addRouteCounts([counts.subject, perfect]) };
 };
 
 /** The last step also waits for the value over all steps, so that lucky windows cannot carry a version through. */
 const describeBreachOverAllSteps = (rollout: Rollout, gate: RecognisedGate, counts: ComparedCounts): string | null => {
   if (!hasStageFlag(rollout.stage, 'holdsStep') || rollout.step < rollout.plan.steps.length - 1) return null;
-  const why = describeBreach(gate, doVersionsDiffer(gate, counts) ? counts : { ...counts, reference: {} }, 'canary');
-  return why && `${why} over all steps, ${formatRequestCounts(gate, counts.subject)}`;
+  const reference = doVersionsDiffer(gate, counts) ? counts.reference : {};
+  const why = describeBreach(gate, { ...counts, reference }, 'canary');
+  return why === null ? null : `${why} over all steps, ${formatRequestCounts(gate, counts.subject)}`;
 };
 
-/**
- * Requests that are only assumed to be probes count, as they do in Prometheus. They would distort a comparison of two
- * versions with different traffic, so a relative threshold leaves them out unless users are missing.
- */
-const sumReadings = (
+/** Sums each version's new scrapes. For a query about the whole service, each version gets the sum of both. */
+const sumNewScrapes = (
   rollout: Rollout,
   gate: RecognisedGate,
   name: string,
-  readings: readonly ScrapeReading[],
-): RouteCounts => {
-  const keepsProbes = !hasRelativeThreshold(gate) || mayUsersHaveBeenSubtracted(rollout, name);
-  return mergeRoutes(readings.map((each) => (keepsProbes ? withAssumedProbesAsUsers(each, 'latency') : each).counts));
+  { canary, stable }: Readonly<Record<VersionRole, ScrapedReadings>>,
+): CountsPerVersion => {
+  // Requests that are only assumed to be probes count, as they do in Prometheus. They would distort a comparison of two
+  // versions with different traffic, so a relative threshold leaves them out unless users are missing.
+  const countsAssumedProbes = !hasRelativeThreshold(gate) || mayUsersHaveBeenSubtracted(rollout, name);
+  const sum = (readings: ScrapedReadings['readings']): RouteCounts => {
+    const counted = countsAssumedProbes ? readings.map((each) => withAssumedProbesAsUsers(each, 'latency')) : readings;
+    return mergeRoutes(counted.map(({ counts }) => counts));
+  };
+  if (!gate.isServiceWide) return { canary: sum(canary.readings), stable: sum(stable.readings) };
+  const wholeService = sum([...canary.readings, ...stable.readings]);
+  return { canary: wholeService, stable: wholeService };
 };
 
+/** A query's window at one poll, summed in the three ways that its thresholds are checked on. */
+interface Measurement {
+  readonly gate: RecognisedGate;
+  readonly window: QueryWindow;
+  readonly windowMs: Ms;
+  readonly now: Ms;
+  /** All requests in the window. */
+  readonly current: ComparedCounts;
+  /** The window without the tested version's requests that have already failed a measurement. */
+  readonly unjudged: ComparedCounts;
+  /** The requests of all steps so far, except those that have failed a measurement. */
+  readonly release: ComparedCounts;
+}
+
+const sumQueryWindow = (window: QueryWindow, subject: VersionRole, hasReference: boolean) => {
+  const compare = (counts: CountsPerVersion): ComparedCounts => ({
+    subject: counts[subject],
+    reference: hasReference ? counts[getOtherVersion(subject)] : {},
+  });
+  const current = compare(sumCountsPerVersion(window.slots.map(({ counts }) => counts)));
+  const unjudged = { ...current, subject: sumUnjudgedSlots(window.slots)[subject] };
+  return { current, unjudged, release: compare(sumReleaseCounts(window)) };
+};
+
+/**
+ * True if this poll counts towards `failure-limit`. That happens at most once in the query's interval, and only if new
+ * requests break a threshold by more than chance explains.
+ */
+const hasMeasurementFailed = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  { gate, window, windowMs, now, current, unjudged, release }: Measurement,
+): boolean => {
+  const subject = metric.versionUnderTest;
+  if (describeBreach(gate, current, subject) === null || isAwaitingFirstWeight(rollout, spec, metric)) return false;
+  const intervalMs = Math.max(gate.intervalMs, rollout.plan.timings.counterIntervalMs);
+  if (now - (window.failedAt ?? 0) < intervalMs) return false;
+  const bestCase = fillWithPerfectRequests(rollout, metric, unjudged, windowMs);
+  if (describeBreach(gate, bestCase, subject) === null) return false;
+  return isBreachCertain(gate, unjudged) || isBreachCertain(gate, release);
+};
+
+/** Returns the breach that holds the weight, if any. It is final after too many failures, or if it does not recover. */
+const findOngoingBreach = (
+  rollout: Rollout,
+  metric: MetricState,
+  { gate, window, windowMs, now, current, release }: Measurement,
+): QueryWindow['breach'] => {
+  const breachInWindow = describeBreach(gate, current, metric.versionUnderTest);
+  const reason =
+    breachInWindow === null
+      ? describeBreachOverAllSteps(rollout, gate, release)
+      : `${breachInWindow}, ${formatRequestCounts(gate, current.subject)}`;
+  if (reason === null) return undefined;
+  const since = window.breach?.since ?? now;
+  const why = `${reason}${formatFailedMeasurements(gate, metric)}`;
+  if (now - since >= windowMs + rollout.plan.timings.noDataTimeoutMs)
+    return { since, why: `${why}. It has not recovered in ${formatDuration(now - since)}`, isFinal: true };
+  return { since, why, isFinal: breachInWindow !== null && hasTooManyFailedMeasurements(gate, metric) };
+};
+
+/** Returns each version's value for the report. The tested version has none before its first user or breach. */
+const computeLastValues = (metric: MetricState, { gate, current }: Measurement): MetricState['lastValues'] => {
+  const subject = metric.versionUnderTest;
+  const hasValue = metric.step[subject].requests > 0 || describeBreach(gate, current, subject) !== null;
+  return {
+    ...metric.lastValues,
+    [subject]: hasValue ? computeQueryValue(gate.formula, current.subject) : null,
+    [getOtherVersion(subject)]: computeQueryValue(gate.formula, current.reference),
+  };
+};
+
+/** Adds a poll's scrapes to the query's window, and checks the window against the query's thresholds. */
 export const measureRecognisedQuery = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -116,57 +194,25 @@ export const measureRecognisedQuery = (
   now: Ms,
 ): MetricState => {
   const subject = metric.versionUnderTest;
-  const other = getOtherVersion(subject);
-  const newReadings = [...scraped.canary.readings, ...scraped.stable.readings];
-  if (!isVersionMeasured(rollout, subject) || newReadings.length === 0) return metric;
-  const { counterIntervalMs, noDataTimeoutMs } = rollout.plan.timings;
+  const hasNewScrapes = scraped.canary.readings.length > 0 || scraped.stable.readings.length > 0;
+  if (!hasNewScrapes || !isVersionMeasured(rollout, subject)) return metric;
   const windowMs = getWindowMs(rollout, gate);
-  const sumVersion = (version: VersionRole): RouteCounts =>
-    sumReadings(rollout, gate, metric.name, gate.isServiceWide ? newReadings : scraped[version].readings);
-  const added = { canary: sumVersion('canary'), stable: sumVersion('stable') };
+  const added = sumNewScrapes(rollout, gate, metric.name, scraped);
   let window = addToQueryWindow(metric.queryWindow ?? EMPTY_QUERY_WINDOW, added, windowMs, now);
   window = slideQueryWindow(window, subject, windowMs, now);
-  const compare = (counts: CountsPerVersion): ComparedCounts => ({
-    subject: counts[subject],
-    reference: gate.isServiceWide || hasNonZeroWeight(rollout, other) ? counts[other] : {},
-  });
-  const current = compare(sumCountsPerVersion(window.slots.map(({ counts }) => counts)));
-  const unjudged = { ...current, subject: sumUnjudgedSlots(window.slots)[subject] };
-  const release = compare(sumReleaseCounts(window));
-  const breach = describeBreach(gate, current, subject);
-  const hasFailed =
-    breach !== null &&
-    !isAwaitingFirstWeight(rollout, spec, metric) &&
-    now - (window.failedAt ?? 0) >= Math.max(gate.intervalMs, counterIntervalMs) &&
-    describeBreach(gate, fillWithPerfectRequests(rollout, metric, unjudged, windowMs), subject) !== null &&
-    (isBreachCertain(gate, unjudged) || isBreachCertain(gate, release));
-  if (hasFailed) window = { ...window, failedAt: now, slots: window.slots.map((slot) => ({ ...slot, hasFailed })) };
-  const failures = {
-    failedInStep: metric.failedInStep + Number(hasFailed),
-    failedInRollout: metric.failedInRollout + Number(hasFailed),
-  };
+  const hasReference = gate.isServiceWide || hasNonZeroWeight(rollout, getOtherVersion(subject));
+  const measurement = { gate, window, windowMs, now, ...sumQueryWindow(window, subject, hasReference) };
 
-  let why =
-    breach === null
-      ? describeBreachOverAllSteps(rollout, gate, release)
-      : `${breach}, ${formatRequestCounts(gate, current.subject)}`;
-  const since = window.breach?.since ?? now;
-  const hasTimedOut = now - since >= windowMs + noDataTimeoutMs;
-  if (why !== null)
-    why += `${formatFailedMeasurements(gate, failures)}${hasTimedOut ? `. It has not recovered in ${formatDuration(now - since)}` : ''}`;
-  const isFinal = hasTimedOut || (breach !== null && hasTooManyFailedMeasurements(gate, failures));
-
-  const hasUsers = metric.step[subject].requests > 0 || breach !== null;
-  const lastValues = {
-    ...metric.lastValues,
-    [subject]: hasUsers ? computeQueryValue(gate.formula, current.subject) : null,
-    [other]: computeQueryValue(gate.formula, current.reference),
-  };
+  let next = metric;
+  if (hasMeasurementFailed(rollout, spec, metric, measurement)) {
+    window = { ...window, failedAt: now, slots: window.slots.map((slot) => ({ ...slot, hasFailed: true })) };
+    next = { ...metric, failedInStep: metric.failedInStep + 1, failedInRollout: metric.failedInRollout + 1 };
+  }
+  const lastValues = computeLastValues(metric, measurement);
   return {
-    ...metric,
-    ...failures,
+    ...next,
     lastValues,
-    queryWindow: { ...window, breach: why === null ? undefined : { since, why, isFinal } },
-    timeline: addValuesToTimeline(metric.timeline, lastValues, now - counterIntervalMs, now),
+    queryWindow: { ...window, breach: findOngoingBreach(rollout, next, measurement) },
+    timeline: addValuesToTimeline(metric.timeline, lastValues, now - rollout.plan.timings.counterIntervalMs, now),
   };
 };

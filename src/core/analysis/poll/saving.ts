@@ -5,12 +5,11 @@ import { withoutRecentScrapes } from '../windows/comparing.ts';
 
 /** Makes a metric's provisional counts final, and drops what only the running job needs. */
 export const prepareMetricForSaving = (current: MetricState): MetricState => {
-  const { busiestPoints: _, ...metric } = withoutRecentScrapes(current);
-  const streams = metric.streams.map(({ overdispersion, ...stream }) =>
-    overdispersion === undefined
-      ? stream
-      : { ...stream, overdispersion: finaliseOpenDispersionWindows(overdispersion) },
-  );
-  const unsaved = { cursors: {}, restartFingerprints: {}, suspectedResets: [], pendingShare: NO_PENDING_SHARE };
-  return { ...metric, ...unsaved, streams };
+  const { busiestPoints: _unsaved, ...metric } = withoutRecentScrapes(current);
+  const streams = metric.streams.map((stream) => {
+    if (stream.overdispersion === undefined) return stream;
+    return { ...stream, overdispersion: finaliseOpenDispersionWindows(stream.overdispersion) };
+  });
+  const cleared = { cursors: {}, restartFingerprints: {}, suspectedResets: [], pendingShare: NO_PENDING_SHARE };
+  return { ...metric, ...cleared, streams };
 };

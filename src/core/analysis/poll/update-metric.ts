@@ -1,5 +1,6 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
+import type { CountsByVersion, UserCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
@@ -11,12 +12,11 @@ import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
-import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { checkAssumedProbes, mayHaveHadTraffic } from '../counting/assumed-probes.ts';
 import { isVersionWithoutUsers, withoutDuplicateScrapes } from '../counting/baseline.ts';
 import { getMetricCalibration } from '../counting/calibration.ts';
 import { type CountingOptions, countVersionRequests, type PollCounts, sumUserCounts } from '../counting/counting.ts';
-import { countScrapesPerPod } from '../counting/direct-scrape.ts';
 import { closeUncountedGap } from '../counting/gap.ts';
 import type { CountingGap } from '../counting/increments.ts';
 import { mayCanaryHaveNoRequests } from '../counting/low-traffic.ts';
@@ -74,20 +74,13 @@ export const updateCounterMetric = (
   getSample: SampleLookup,
   now: Ms,
 ): MetricUpdate => {
-  const versionUnderTest = getVersionUnderTest(rollout);
-  // During a rollback, even the evidence from incomplete scrapes is kept, so that the report shows the numbers that
-  // caused the rollback.
-  const baseState = isWithdrawingCanary(rollout) ? before : withoutProvisionalEvidence(before);
-  // Evidence about the canary does not apply to the updated stable.
-  const current =
-    before.versionUnderTest === versionUnderTest ? baseState : { ...withoutEvidence(before), versionUnderTest };
-  const step = getEvidenceStepIndex(rollout, versionUnderTest);
-  const metric = {
-    ...current,
-    streams: current.streams.map((stream) => markStepStartInTotals(stream, step)),
-    cursors: checkAssumedProbes(rollout, current.cursors, spec.signals, getSample('canary')),
+  const readSample = (version: VersionRole): Sample | undefined => {
+    const sample = getSample(version);
+    return sample && withAppPodNames(withoutDuplicateScrapes(rollout.plan.target, sample), spec.signals);
   };
-  const poll = { rollout, spec, now, before, getSample: filterVersionSamples(rollout, before, spec, getSample) };
+  const poll = { rollout, spec, now, before, samples: { canary: readSample('canary'), stable: readSample('stable') } };
+  const cursors = checkAssumedProbes(rollout, before.cursors, spec.signals, getSample('canary'));
+  const metric = { ...prepareEvidenceForPoll(rollout, before), cursors };
   const canary = updateVersionCounts(metric, 'canary', poll);
   const stable = updateVersionCounts(canary.metric, 'stable', poll);
   const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
@@ -96,9 +89,8 @@ export const updateCounterMetric = (
   let updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
   if (spec.judge !== 'comparison')
     updatedMetric = measureRecognisedQuery(rollout, spec, spec.gate, updatedMetric, { canary, stable }, now);
-  const [subject, reference] = versionUnderTest === 'canary' ? [canary, stable] : [stable, canary];
-  const needsReference = spec.judge !== 'thresholds' || hasRelativeThreshold(spec.gate);
-  const noDataReason = subject.noDataReason ?? (needsReference ? reference.noDataReason : null);
+
+  const noDataReason = findNoDataReason(spec, metric.versionUnderTest, { canary, stable });
   const podsWithCounterDrop = [...canary.podsWithCounterDrop, ...stable.podsWithCounterDrop];
   if (noDataReason !== null)
     return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), podsWithCounterDrop };
@@ -107,32 +99,38 @@ export const updateCounterMetric = (
 
 interface Poll {
   readonly spec: PlannedCounter;
-  readonly getSample: SampleLookup;
+  /** Each version's sample, reduced to the series that belong to that version. */
+  readonly samples: Readonly<Record<VersionRole, Sample | undefined>>;
   readonly rollout: Rollout;
   /** The metric's state before this poll. */
   readonly before: MetricState;
   readonly now: Ms;
 }
 
-/** Returns each version's sample, reduced to the series that belong to that version. */
-const filterVersionSamples = (
-  rollout: Rollout,
-  metric: MetricState,
-  spec: PlannedCounter,
-  getSample: SampleLookup,
-): SampleLookup => {
-  const [canary, stable] = [getSample('canary'), getSample('stable')].map(
-    (sample) => sample && withAppPodNames(withoutDuplicateScrapes(rollout.plan.target, sample), spec.signals),
-  );
-  // Until this canary has had a request, stale series belong to an earlier canary.
-  const isEmpty = canary?.kind === 'no-data' && ['empty', 'stale'].includes(canary.why) && spec.onNoData !== 'fail';
-  const isAwaitingFirstRequest = isEmpty && mayCanaryHaveNoRequests(rollout, metric);
-  const canarySample = isAwaitingFirstRequest ? { ...NO_REQUESTS, metric: spec.name } : canary;
-  return (version) => (version === 'stable' ? stable : canarySample);
+/** Drops the evidence that this poll replaces or that no longer applies, and marks the start of a new step. */
+const prepareEvidenceForPoll = (rollout: Rollout, before: MetricState): MetricState => {
+  const versionUnderTest = getVersionUnderTest(rollout);
+  let metric = before;
+  // Evidence about the canary does not apply to the updated stable.
+  if (before.versionUnderTest !== versionUnderTest) metric = { ...withoutEvidence(before), versionUnderTest };
+  // During a rollback, even the evidence from incomplete scrapes is kept, so that the report shows the numbers that
+  // caused the rollback.
+  else if (!isWithdrawingCanary(rollout)) metric = withoutProvisionalEvidence(before);
+  const step = getEvidenceStepIndex(rollout, versionUnderTest);
+  return { ...metric, streams: metric.streams.map((stream) => markStepStartInTotals(stream, step)) };
 };
 
-const NO_REQUESTS = { version: 'canary', kind: 'counters', requests: [], failures: [] } as const;
-const NOT_SCRAPED = { readings: [], targetCount: 0, podsWithCounterDrop: [], counts: null } as const;
+/** Says why the metric cannot be analysed, or returns null. Absolute thresholds need only the version under test. */
+const findNoDataReason = (
+  spec: PlannedCounter,
+  versionUnderTest: VersionRole,
+  updates: Readonly<Record<VersionRole, VersionUpdate>>,
+): string | null => {
+  const { noDataReason } = updates[versionUnderTest];
+  const needsReference = spec.judge !== 'thresholds' || hasRelativeThreshold(spec.gate);
+  if (noDataReason !== null || !needsReference) return noDataReason;
+  return updates[getOtherVersion(versionUnderTest)].noDataReason;
+};
 
 /**
  * Returns the time from which scrapes are analysed. A scrape that was stored just before the current step began, but
@@ -140,9 +138,9 @@ const NOT_SCRAPED = { readings: [], targetCount: 0, podsWithCounterDrop: [], cou
  * A/B test's cohort.
  */
 const getAnalysisStartTime = (rollout: Rollout, since: Ms): Ms => {
-  const first =
-    getVersionUnderTest(rollout) === 'canary' ? rollout.record.steps.find(({ weight }) => weight > 0) : undefined;
-  return Math.min(since, first?.startedAt ?? since);
+  if (getVersionUnderTest(rollout) !== 'canary') return since;
+  const firstStepWithUsers = rollout.record.steps.find(({ weight }) => weight > 0);
+  return Math.min(since, firstStepWithUsers?.startedAt ?? since);
 };
 
 /**
@@ -154,55 +152,70 @@ const getTotalsStartTime = (
   version: VersionRole,
   stepSince: Ms,
 ): Ms => {
+  const gapStart = uncountedSince?.[version] ?? null;
+  if (gapStart !== null) return gapStart;
   const hasCountedCanary = version === 'canary' && total.canary.requests > 0;
-  return uncountedSince?.[version] ?? (hasCountedCanary ? Math.min(stepSince, sampledAt ?? stepSince) : stepSince);
+  return hasCountedCanary && sampledAt !== null ? Math.min(stepSince, sampledAt) : stepSince;
 };
 
+/** Collects what `countVersionRequests` needs to know about the rollout, for one version in one poll. */
 const buildCountingOptions = (metric: MetricState, version: VersionRole, poll: Poll): CountingOptions => {
-  const { rollout, spec, getSample, now } = poll;
-  const stepSince = getCountingStartTime(rollout, poll.before, version);
+  const { rollout, spec, samples, before, now } = poll;
+  const { plan, observation, checks } = rollout;
+  const { signals, provider } = spec;
+  const stepSince = getCountingStartTime(rollout, before, version);
   const since = getTotalsStartTime(metric, version, stepSince);
-  const { plan, observation } = rollout;
-  const { smokeTestResult } = rollout.checks;
-  const { signals } = spec;
-  const isScrapedCanary = version === 'canary' && spec.provider === undefined;
-  const areStepsOver = rollout.promotion.committedAt !== null || isWithdrawingCanary(rollout);
-  const mayHaveHadWeightZero =
-    listPeriodsWithoutCanary(rollout.analysis).length > 0 || (version === 'stable' && areStepsOver);
-  return {
+  const isCountedByRouter = signals?.podLabel === null;
+  // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
+  // requests.
+  const mayScaleToZero = !getWorkloadKind(plan.target).updatesStable;
+  let options: CountingOptions = {
     version,
     latencyBounds: metric.streams.map(({ latencyBound }) => latencyBound),
     countFrom: since,
     stepSince,
     scrapeMs: plan.timings.counterIntervalMs,
     ignoreFirstMs: plan.analysis.ignoreFirstMs,
-    // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
-    // requests.
-    newPodsSince: getWorkloadKind(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
-    ...(isScrapedCanary && buildNewSeriesOptions(rollout, metric, { stable: getSample('stable'), since, signals })),
-    ...(version === 'stable' && buildUpdatedStableSeriesOptions(rollout, metric, { since, signals })),
-    ...(spec.provider === undefined && { analysedSince: getAnalysisStartTime(rollout, stepSince) }),
+    newPodsSince: mayScaleToZero ? (metric.sampledAt ?? undefined) : undefined,
     signals,
-    ...(isScrapedCanary &&
-      smokeTestResult && { smokeRequests: { at: smokeTestResult.at, requests: plan.smokeTests ?? [] } }),
     mayHaveHadTraffic: (reading) => mayHaveHadTraffic(rollout, version, reading),
     stableUpdate: findStableUpdateWindow(rollout, metric, version),
-    mayRouterResetCounters: signals?.podLabel === null && mayHaveHadWeightZero,
+    mayRouterResetCounters: isCountedByRouter && mayHaveLostItsWeight(rollout, version),
     podStatus: observation?.[version] ?? null,
     podStatusAt: observation?.polledAt ?? 0,
-    ...buildTimeBucketCountingOptions(poll, metric.bucketsReadUntil?.[version]),
     now,
   };
+  if (version === 'stable')
+    options = { ...options, ...buildUpdatedStableSeriesOptions(rollout, metric, { since, signals }) };
+  if (provider !== undefined) return withTimeBuckets(options, rollout, provider, metric.bucketsReadUntil?.[version]);
+
+  options = { ...options, analysedSince: getAnalysisStartTime(rollout, stepSince) };
+  if (version === 'stable') return options;
+  const newSeries = buildNewSeriesOptions(rollout, metric, { stable: samples.stable, since, signals });
+  const smokeRequests = checks.smokeTestResult && { at: checks.smokeTestResult.at, requests: plan.smokeTests ?? [] };
+  return { ...options, ...newSeries, smokeRequests };
 };
+
+/** True if the version may have had weight 0 at some time since it had traffic. */
+const mayHaveLostItsWeight = (rollout: Rollout, version: VersionRole): boolean => {
+  const areStepsOver = rollout.promotion.committedAt !== null || isWithdrawingCanary(rollout);
+  return listPeriodsWithoutCanary(rollout.analysis).length > 0 || (version === 'stable' && areStepsOver);
+};
+
+const lacksCurrentSeries = (sample: Sample | undefined): boolean =>
+  sample?.kind === 'no-data' && (sample.why === 'empty' || sample.why === 'stale');
+
+/** True if the canary has no series because it has had no request. Stale series then belong to an earlier canary. */
+const isCanaryAwaitingFirstRequest = ({ rollout, spec, samples, before }: Poll): boolean =>
+  lacksCurrentSeries(samples.canary) && spec.onNoData !== 'fail' && mayCanaryHaveNoRequests(rollout, before);
 
 /**
  * True if a router's series are missing for a version whose weight has been taken away. Envoy Gateway deletes them at
  * weight 0. If the router itself is no longer scraped, the other version still reports the missing data.
  */
-const hasRouterDeletedIdleSeries = (rollout: Rollout, version: VersionRole, { spec, getSample }: Poll): boolean => {
-  const sample = getSample(version);
-  if (spec.signals?.podLabel !== null || sample?.kind !== 'no-data' || !['empty', 'stale'].includes(sample.why))
-    return false;
+const hasRouterDeletedIdleSeries = (version: VersionRole, { rollout, spec, samples }: Poll): boolean => {
+  const isCountedByRouter = spec.signals?.podLabel === null;
+  if (!isCountedByRouter || !lacksCurrentSeries(samples[version])) return false;
   const { traffic, promotion, stage } = rollout;
   if (version === 'stable') return traffic.desired.canary === ALL_TRAFFIC;
   return traffic.desired.canary === 0 && (promotion.committedAt !== null || hasStageFlag(stage, 'isRecheck'));
@@ -214,15 +227,6 @@ const lacksLatencyBound = ({ streams }: MetricState, sample: Sample): boolean =>
     ({ latencyBound }) => latencyBound !== null && !sample.buckets.some((bucket) => bucket.bound === latencyBound),
   );
 
-/** A control's requests went to the old version, so they are neither evidence nor harm. */
-const NO_CANARY_COUNTS = {
-  readings: [],
-  analysedReadings: [],
-  stepCounts: ZERO_COUNTS,
-  totals: ZERO_COUNTS,
-  assumedScrapes: 0,
-} as const;
-
 interface VersionUpdate extends MetricUpdate, ScrapedReadings {
   /** Why the version has no usable data, or null if it has. */
   readonly noDataReason: string | null;
@@ -230,55 +234,74 @@ interface VersionUpdate extends MetricUpdate, ScrapedReadings {
   readonly counts: PollCounts | null;
 }
 
+const NOT_SCRAPED: Omit<VersionUpdate, 'metric'> = {
+  noDataReason: null,
+  counterGap: 'none',
+  counts: null,
+  readings: [],
+  targetCount: 0,
+  podsWithCounterDrop: [],
+};
+
+/** Counts one version's sample into the metric, or says why the sample is unusable. */
 const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Poll): VersionUpdate => {
-  const { rollout } = poll;
-  const sample = poll.getSample(version);
-  if (isVersionWithoutUsers(rollout, poll.spec, version)) {
-    const withoutGap = closeUncountedGap(metric, version, 'no-users');
-    return { ...NOT_SCRAPED, metric: withoutGap, noDataReason: null, counterGap: 'none' };
-  }
-  const isAwaitingFirstRequest = sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests;
-  if (isAwaitingFirstRequest || hasRouterDeletedIdleSeries(rollout, version, poll))
-    return { ...NOT_SCRAPED, metric, noDataReason: null, counterGap: 'none' };
+  const { rollout, spec, samples } = poll;
+  if (isVersionWithoutUsers(rollout, spec, version))
+    return { ...NOT_SCRAPED, metric: closeUncountedGap(metric, version, 'no-users') };
+  if (version === 'canary' && isCanaryAwaitingFirstRequest(poll)) return { ...NOT_SCRAPED, metric };
+  if (hasRouterDeletedIdleSeries(version, poll)) return { ...NOT_SCRAPED, metric };
+
+  const sample = samples[version];
   const noDataReason =
     describeUnusableSample(sample, version) ??
-    describeMissingCounters(poll.spec, version, sample) ??
-    describeFallingCounters(rollout, poll.spec, version, sample);
-  if (noDataReason !== null || (sample?.kind !== 'counters' && sample?.kind !== 'buckets'))
-    return { ...NOT_SCRAPED, metric, noDataReason: noDataReason ?? '', counterGap: 'open' };
-  const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(metric, version, poll));
-  const { verifiedAt } = rollout.stage;
-  const verifiedReadings = verifiedAt === null ? [] : pollCounts.readings.filter(({ from }) => from >= verifiedAt);
-  const scrapes = countScrapesPerPod(
-    verifiedReadings,
-    sample.hasDirectScrape ? rollout.plan.timings.counterIntervalMs : null,
-  );
-  // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
-  const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
-  let keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysedReadings: [] } : pollCounts;
-  if (version === 'stable') keptCounts = withoutSickPodScrapes(poll.spec, metric, keptCounts);
-  const isControl = version === 'canary' && findRunningControl(rollout.analysis)?.servedSince !== undefined;
-  if (isControl) keptCounts = { ...pollCounts, ...NO_CANARY_COUNTS };
-  const assessed = withCountQuality(metric, sample, pollCounts.podsWithCounterDrop.length > 0);
-  const counted = addPollCounts(learnBurstSize(rollout, assessed, version, keptCounts), version, keptCounts);
-  const samples = [poll.getSample('canary'), poll.getSample('stable')];
-  let next = pollCounts.counterGap === 'open' ? counted : closeUncountedGap(counted, version, samples);
-  if (version === metric.versionUnderTest && lacksLatencyBound(metric, sample))
-    next = { ...next, lacksLatencyBound: true };
+    describeMissingCounters(spec, version, sample) ??
+    describeFallingCounters(rollout, spec, version, sample);
+  const hasCounters = sample?.kind === 'counters' || sample?.kind === 'buckets';
+  if (noDataReason !== null || !hasCounters) return { ...NOT_SCRAPED, metric, noDataReason, counterGap: 'open' };
+
+  const counts = countVersionRequests(metric, sample, buildCountingOptions(metric, version, poll));
   return {
+    metric: recordVersionCounts(metric, version, sample, counts, poll),
     noDataReason: null,
-    counts: pollCounts,
-    podsWithCounterDrop: pollCounts.podsWithCounterDrop,
-    counterGap: pollCounts.counterGap,
-    readings: pollCounts.analysedReadings,
-    targetCount: pollCounts.scrapedPodCount,
-    metric: {
-      ...next,
-      ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.scrapedPodCount, scrapes),
-      ...recordReportFigures(rollout, poll.spec, next, version, isControl ? [] : pollCounts.readings),
-    },
+    counterGap: counts.counterGap,
+    counts,
+    readings: counts.analysedReadings,
+    targetCount: counts.scrapedPodCount,
+    podsWithCounterDrop: counts.podsWithCounterDrop,
   };
 };
+
+/** Adds one version's counts to the metric's quality, totals, traffic share and chart. */
+const recordVersionCounts = (
+  before: MetricState,
+  version: VersionRole,
+  sample: Sample,
+  counts: PollCounts,
+  { rollout, spec, samples }: Poll,
+): MetricState => {
+  const isControl = version === 'canary' && findRunningControl(rollout.analysis)?.servedSince !== undefined;
+  let keptCounts = counts;
+  // A control's requests went to the old version, so they are neither evidence nor harm.
+  if (isControl)
+    keptCounts = { ...withoutScrapes(counts), stepCounts: ZERO_COUNTS, totals: ZERO_COUNTS, assumedScrapes: 0 };
+  // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
+  if (version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck')) keptCounts = withoutScrapes(counts);
+  else if (version === 'stable') keptCounts = withoutSickPodScrapes(spec, before, counts);
+
+  let metric = withCountQuality(before, sample, counts.podsWithCounterDrop.length > 0);
+  metric = learnBurstSize(rollout.plan, metric, version, keptCounts.analysedReadings);
+  metric = addPollCounts(metric, version, keptCounts);
+  if (counts.counterGap !== 'open') metric = closeUncountedGap(metric, version, [samples.canary, samples.stable]);
+  if (version === metric.versionUnderTest && lacksLatencyBound(metric, sample))
+    metric = { ...metric, lacksLatencyBound: true };
+  metric = recordRequestsForTrafficShare(metric, version, counts, {
+    weightVerifiedAt: rollout.stage.verifiedAt,
+    providerScrapeMs: sample.hasDirectScrape ? rollout.plan.timings.counterIntervalMs : null,
+  });
+  return { ...metric, ...recordReportFigures(rollout, spec, metric, version, isControl ? [] : counts.readings) };
+};
+
+const withoutScrapes = (counts: PollCounts): PollCounts => ({ ...counts, readings: [], analysedReadings: [] });
 
 /**
  * Leaves a sick pod out of the totals that the canary is compared with. An error metric's counts by route keep it,
@@ -291,18 +314,19 @@ const withoutSickPodScrapes = (spec: PlannedCounter, { sickPod }: MetricState, c
   return { ...counts, readings, analysedReadings: counts.analysedReadings.filter(isHealthy) };
 };
 
+/** Adds scrapes to each test's estimate of how many failures come at once, if the history did not show that. */
 const learnBurstSize = (
-  { plan }: Rollout,
+  plan: Rollout['plan'],
   metric: MetricState,
   version: VersionRole,
-  { analysedReadings }: PollCounts,
+  readings: readonly ScrapeReading[],
 ): MetricState => {
   const calibration = getMetricCalibration(plan.analysis, metric.name);
   if (calibration.learnsDispersion !== true) return metric;
   const recordCounts =
     version === metric.versionUnderTest ? recordFailureBurstsOfTestedVersion : addReferenceCountsToDispersionEstimate;
   const streams = metric.streams.map((stream, index) => {
-    const counts = analysedReadings.map(({ pod, to, requests, failures }) => {
+    const counts = readings.map(({ pod, to, requests, failures }) => {
       return { pod: pod ?? '', at: to, requests, failures: Math.min(requests, failures[index] ?? 0) };
     });
     const before = stream.overdispersion ?? createDispersionState(calibration);
@@ -347,36 +371,47 @@ const describeMissingCounters = (spec: PlannedCounter, version: VersionRole, sam
   return bounds.some(Number.isFinite) || hasMeanLatency ? null : `only the +Inf bucket from the ${version}`;
 };
 
-const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: PollCounts): MetricState => ({
-  ...metric,
-  cursors: pollCounts.cursors,
-  suspectedResets: pollCounts.suspectedResets,
-  restartFingerprints: pollCounts.restartFingerprints,
-  listedRoutes: pollCounts.listedRoutes,
-  ...(pollCounts.directScrapeSums && { directScrapeSums: pollCounts.directScrapeSums }),
-  streams: metric.streams.map(({ total, ...stream }, index) => {
-    const added = sumUserCounts(pollCounts.analysedReadings, index);
-    return { ...stream, total: { ...total, [version]: addUserCounts(total[version], added) } };
-  }),
-  step: { ...metric.step, [version]: addUserCounts(metric.step[version], pollCounts.stepCounts) },
-  total: { ...metric.total, [version]: addUserCounts(metric.total[version], pollCounts.totals) },
-  ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
-  ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasOverSubtracted: true }),
-  ...(version === 'canary' &&
-    pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),
-  ...(version === 'canary' &&
-    metric.streams[0]?.latencyBound === null && { failuresByPod: addFailuresByPod(metric, pollCounts.readings) }),
-  ...(version === 'canary' && pollCounts.scrapedUntil !== null && { scrapedUntil: pollCounts.scrapedUntil }),
-});
+/** Adds one version's counts to its totals, and stores how far its series have been read. */
+const addPollCounts = (before: MetricState, version: VersionRole, counts: PollCounts): MetricState => {
+  const { cursors, suspectedResets, restartFingerprints, listedRoutes, directScrapeSums, readings } = counts;
+  const addTo = (totals: CountsByVersion, added: UserCounts): CountsByVersion => ({
+    ...totals,
+    [version]: addUserCounts(totals[version], added),
+  });
+  const streams = before.streams.map((stream, index) => ({
+    ...stream,
+    total: addTo(stream.total, sumUserCounts(counts.analysedReadings, index)),
+  }));
+  const step = addTo(before.step, counts.stepCounts);
+  const total = addTo(before.total, counts.totals);
+  const progress = { cursors, suspectedResets, restartFingerprints, listedRoutes };
+  let metric: MetricState = { ...before, ...progress, streams, step, total };
+  if (directScrapeSums !== undefined) metric = { ...metric, directScrapeSums };
+  if (metric.versionUnderTest === 'canary') metric = addCountsByRoute(metric, version, readings);
+  if (wereUsersSubtracted(cursors, 'canary')) metric = { ...metric, hasOverSubtracted: true };
+  if (version === 'stable') return metric;
 
-const accumulateRouteCounts = (metric: MetricState, version: VersionRole, readings: readonly ScrapeReading[]) => {
-  const add = (sums: MetricState['counts'], added: readonly Pick<ScrapeReading, 'counts'>[]) => {
+  const { assumedScrapes, scrapedUntil } = counts;
+  if (assumedScrapes > 0) metric = { ...metric, assumedScrapes: (metric.assumedScrapes ?? 0) + assumedScrapes };
+  const countsFailures = streams[0]?.latencyBound === null;
+  if (countsFailures) metric = { ...metric, failuresByPod: addFailuresByPod(metric, readings) };
+  return scrapedUntil === null ? metric : { ...metric, scrapedUntil };
+};
+
+/** Adds scrapes to a version's counts by route and status. The assumed probes among them are summed separately. */
+const addCountsByRoute = (
+  metric: MetricState,
+  version: VersionRole,
+  readings: readonly ScrapeReading[],
+): MetricState => {
+  const addTo = (sums: MetricState['counts'], added: readonly Pick<ScrapeReading, 'counts'>[]) => {
     const before = sums ?? { stable: {}, canary: {} };
-    return { ...before, [version]: addRouteCounts([before[version], ...added.map((reading) => reading.counts)]) };
+    return { ...before, [version]: addRouteCounts([before[version], ...added.map(({ counts }) => counts)]) };
   };
+  const counts = addTo(metric.counts, readings);
   const probes = readings.flatMap(({ assumedProbes }) => assumedProbes ?? []);
-  const counts = add(metric.counts, readings);
-  return probes.length === 0 ? { counts } : { counts, assumedProbeCounts: add(metric.assumedProbeCounts, probes) };
+  if (probes.length === 0) return { ...metric, counts };
+  return { ...metric, counts, assumedProbeCounts: addTo(metric.assumedProbeCounts, probes) };
 };
 
 const addFailuresByPod = (
@@ -385,8 +420,10 @@ const addFailuresByPod = (
 ): Record<string, number> => {
   const merged = new Map(Object.entries(failuresByPod));
   for (const { pod, failures } of readings) {
-    const name = pod?.slice(0, MAX_POD_NAME_LENGTH);
-    if (name !== undefined && failures[0]) merged.set(name, (merged.get(name) ?? 0) + failures[0]);
+    const [failed] = failures;
+    if (pod === null || !failed) continue;
+    const name = pod.slice(0, MAX_POD_NAME_LENGTH);
+    merged.set(name, (merged.get(name) ?? 0) + failed);
   }
   return Object.fromEntries([...merged].slice(0, MAX_PODS_WITH_FAILURES));
 };
@@ -397,19 +434,16 @@ const addFailuresByPod = (
  * that sample, so that no request is skipped.
  */
 const getCountingStartTime = (rollout: Rollout, metric: MetricState, version: VersionRole): Ms => {
-  const { cursors, sampledAt, uncountedSince } = metric;
-  const resumedFrom = uncountedSince?.[version] ?? (Object.keys(cursors).length === 0 ? sampledAt : null);
-  const isResumed = resumedFrom !== null;
-  const countsFromStepStart =
-    hasStageFlag(rollout.stage, 'holdsStep') || (isResumed && isStepWeightStillApplied(rollout));
-  const since = countsFromStepStart ? getStepStartTime(rollout) : rollout.stage.since;
-  return isResumed ? Math.max(since, resumedFrom) : since;
+  const { phase, stage, record } = rollout;
+  const stepStart = record.steps.at(-1)?.startedAt ?? stage.since;
+  const isInStep = hasStageFlag(stage, 'holdsStep');
+  // Cursors are not saved, so a metric that has a sample but no cursors was sampled by an earlier job.
+  const earlierJobSampledAt = Object.keys(metric.cursors).length === 0 ? metric.sampledAt : null;
+  const resumedFrom = metric.uncountedSince?.[version] ?? earlierJobSampledAt;
+  if (resumedFrom === null) return isInStep ? stepStart : stage.since;
+  const isStepWeightInPlace = isInStep || phase === 'progressing' || hasStageFlag(stage, 'followsLastStep');
+  return Math.max(resumedFrom, isStepWeightInPlace ? stepStart : stage.since);
 };
-
-const isStepWeightStillApplied = ({ phase, stage }: Rollout): boolean =>
-  phase === 'progressing' || hasStageFlag(stage, 'followsLastStep');
-
-const getStepStartTime = (rollout: Rollout): Ms => rollout.record.steps.at(-1)?.startedAt ?? rollout.stage.since;
 
 /**
  * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is not the
@@ -420,26 +454,26 @@ export const getFirstBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms
   const { stage } = rollout;
   const { steps } = rollout.record;
   if (getVersionUnderTest(rollout) === 'stable') return getNextTimeBucketBoundary(provider, stage.since);
-  const first = steps.find(({ weight }) => weight > 0) ?? steps.at(-1);
-  const since = first?.startedAt ?? stage.since;
-  return first === steps[0] ? since : getNextTimeBucketBoundary(provider, since);
+  const firstAnalysedStep = steps.find(({ weight }) => weight > 0) ?? steps.at(-1);
+  const since = firstAnalysedStep?.startedAt ?? stage.since;
+  const followsStepAtWeightZero = firstAnalysedStep !== steps[0];
+  return followsStepAtWeightZero ? getNextTimeBucketBoundary(provider, since) : since;
 };
 
-/**
- * Returns the counting options that differ for a metrics provider with time buckets. Returns no overrides for other
- * providers.
- */
-const buildTimeBucketCountingOptions = (
-  { rollout, spec: { provider } }: Poll,
+/** Adapts the options to a metrics provider that reports in time buckets, and has been read up to `readUntil`. */
+const withTimeBuckets = (
+  options: CountingOptions,
+  rollout: Rollout,
+  provider: TimeBuckets,
   readUntil = 0,
-): Partial<CountingOptions> => {
-  if (provider === undefined) return {};
+): CountingOptions => {
   const countFrom = Math.max(getFirstBucketStart(rollout, provider), readUntil);
   return {
+    ...options,
     countFrom,
     stepSince: Math.max(countFrom, rollout.record.steps.at(-1)?.startedAt ?? 0),
     scrapeMs: provider.bucketMs,
-    ignoreFirstMs: getNextTimeBucketBoundary(provider, rollout.plan.analysis.ignoreFirstMs),
+    ignoreFirstMs: getNextTimeBucketBoundary(provider, options.ignoreFirstMs),
     newPodsSince: undefined,
   };
 };

@@ -137,7 +137,7 @@ describe('extractCounterIncrements', () => {
   });
 
   describe('a pod whose counters restarted without a container restart', () => {
-    const decreasesByPod: ReadonlyMap<string, CounterDecrease> = new Map([['p', 'restart']]);
+    const decreasesByPod: ReadonlyMap<string, CounterDecrease> = new Map([['p', 'process-restart']]);
     const high = [buildSeries('a', 'p', [1_000, 500], [2_000, 510])];
     const low = [buildSeries('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9], [5_000, 15])];
 
@@ -175,8 +175,8 @@ describe('extractCounterIncrements', () => {
 
   describe('a pod whose counters decreased', () => {
     const withDecreases = (decreasesByPod: ReadonlyMap<string, CounterDecrease>) => ({ ...OPTIONS, decreasesByPod });
-    const reset = withDecreases(new Map([['p', 'reset']]));
-    const skewed = withDecreases(new Map([['p', 'drop']]));
+    const reset = withDecreases(new Map([['p', 'reset-to-zero']]));
+    const skewed = withDecreases(new Map([['p', 'unexplained']]));
 
     test('counts the increase before a counter reset, and everything after it', () => {
       const points = buildSeries('a', 'p', [1_000, 50], [2_000, 53], [3_000, 4], [4_000, 6]);
@@ -205,7 +205,7 @@ describe('extractCounterIncrements', () => {
       const extracted = extractCounterIncrements(
         before,
         [buildSeries('a', 'p', [3_000, 4])],
-        withDecreases(new Map([['p', 'wait']])),
+        withDecreases(new Map([['p', 'pending']])),
       );
 
       expect([extracted.increments, extracted.cursors]).toEqual([[], before]);
