@@ -6,8 +6,7 @@ import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import type { PodInterval } from '../counting/intervals.ts';
-import { findHistoryEnd, measureTimeSpan } from '../counting/intervals.ts';
+import { findHistoryEnd, measureTimeSpan, type PodInterval } from '../counting/intervals.ts';
 import { subtractUserCounts } from '../counting/user-counts.ts';
 import { ODDS_THRESHOLDS } from '../questions/compare-rates.ts';
 import { findObviousFailure } from '../statistics/backstop.ts';
@@ -20,7 +19,7 @@ import {
   ZERO_COUNTS,
 } from '../statistics/evidence.ts';
 import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
-import { analyseSimulatedMetrics } from './simulate.ts';
+import { analyseSimulatedMetrics, type SimulatedMetric } from './simulate.ts';
 
 /** One metric's counts on stable's pods before the rollout. */
 export interface MetricHistory {
@@ -73,35 +72,45 @@ export const runBacktest = (histories: readonly MetricHistory[], plan: BacktestP
   const { pollIntervalMs: slotMs } = plan;
   const intervals = histories.flatMap(({ streams }) => streams.flatMap((stream) => stream.intervals));
   const slotCount = Math.floor(measureTimeSpan(intervals) / slotMs);
+  if (slotCount < 1) return { kind: 'impossible', why: 'short' };
   const pods = [...new Set(intervals.map(({ pod }) => pod))].sort();
-  if (slotCount < 1 || pods.length < 2) return { kind: 'impossible', why: slotCount < 1 ? 'short' : 'pods' };
+  if (pods.length < 2) return { kind: 'impossible', why: 'pods' };
 
   const from = findHistoryEnd(intervals) - slotCount * slotMs;
   const metrics = histories.map((history) => divideIntoSlots(history, from, slotMs));
   const streams = metrics.flatMap((metric) => metric.streams);
-  const length = Math.min(slotCount, Math.max(1, Math.ceil(sumBy(plan.steps, ({ ms }) => ms) / slotMs)));
-  const firstSlot = slotCount % length;
-  const stride = Math.ceil((pods.length * (slotCount - firstSlot) * streams.length) / MAX_REPLAYED_TIME_SLOTS);
-  const trials: Trial[] = [];
-  for (let start = firstSlot; start < slotCount; start += length)
-    for (const pod of pods.filter((_, index) => index % stride === 0)) trials.push({ pod, start, end: start + length });
+  const planMs = sumBy(plan.steps, ({ ms }) => ms);
+  const slotsPerTrial = Math.min(slotCount, Math.max(1, Math.ceil(planMs / slotMs)));
+  const trials = listTrials(pods, slotCount, slotsPerTrial, streams.length);
   const runs = trials.filter((trial) => hasTraffic(streams[0], trial)).map((trial) => replay(metrics, plan, trial));
   if (runs.length === 0) return { kind: 'impossible', why: 'short' };
 
   const rollbacks = runs.filter(({ isRolledBack }) => isRolledBack);
-  const failedNames = runs.flatMap(({ failedMetrics }) => [...failedMetrics]);
-  const failures = Map.groupBy(failedNames, (name) => name);
-  const isTooMany = hasTooManyFalsePositives(rollbacks.length, runs.length);
+  const failedRunsByMetric = new Map<string, number>();
+  for (const name of runs.flatMap(({ failedMetrics }) => [...failedMetrics]))
+    failedRunsByMetric.set(name, (failedRunsByMetric.get(name) ?? 0) + 1);
+  const needsRemedy = hasTooManyFalsePositives(rollbacks.length, runs.length);
   return {
     kind: 'replayed',
     testedPodCount: new Set(runs.map(({ pod }) => pod)).size,
-    windowMs: length * slotMs,
+    windowMs: slotsPerTrial * slotMs,
     runCount: runs.length,
     rollbackCount: rollbacks.length,
     heldCount: runs.filter(({ wasHeld, isRolledBack }) => wasHeld && !isRolledBack).length,
-    failedRunsByMetric: Object.fromEntries([...failures].map(([name, { length }]) => [name, length])),
-    remedies: isTooMany ? findRemedies(metrics, plan, rollbacks, runs.length) : [],
+    failedRunsByMetric: Object.fromEntries(failedRunsByMetric),
+    remedies: needsRemedy ? findRemedies(metrics, plan, rollbacks, runs.length) : [],
   };
+};
+
+/** Lists a trial for each pod and window. If that would replay too many slots, only every nth pod is used. */
+const listTrials = (pods: readonly string[], slotCount: number, slotsPerTrial: number, streamCount: number) => {
+  const firstSlot = slotCount % slotsPerTrial;
+  const stride = Math.ceil((pods.length * (slotCount - firstSlot) * streamCount) / MAX_REPLAYED_TIME_SLOTS);
+  const sampledPods = pods.filter((_, index) => index % stride === 0);
+  const trials: Trial[] = [];
+  for (let start = firstSlot; start < slotCount; start += slotsPerTrial)
+    for (const pod of sampledPods) trials.push({ pod, start, end: start + slotsPerTrial });
+  return trials;
 };
 
 /** Puts each scrape's counts into the time slot in which it ends, because the live analysis would see them then. */
@@ -123,26 +132,37 @@ const divideIntoSlots = (history: MetricHistory, from: Ms, slotMs: Ms): SlottedM
 
 /** A trial is only valid if its pod existed for the whole time, and both that pod and the others had requests. */
 const hasTraffic = (stream: SlottedStream | undefined, { pod, start, end }: Trial): boolean => {
-  const own = stream?.slotsByPod.get(pod) ?? [];
+  if (stream === undefined) return false;
+  const podSlots = stream.slotsByPod.get(pod) ?? [];
+  const wasScraped = (from: number, to: number): boolean => podSlots.slice(from, to).some((slot) => slot !== undefined);
   const quarter = Math.max(1, Math.floor((end - start) / 4));
-  const existed = own.slice(start, start + quarter).some(Boolean) && own.slice(end - quarter, end).some(Boolean);
+  const existedThroughout = wasScraped(start, start + quarter) && wasScraped(end - quarter, end);
   const countRequests = (slots: Slots): number => sumBy(slots.slice(start, end), (counts) => counts?.requests ?? 0);
-  return existed && countRequests(own) > 0 && countRequests(stream?.allPods ?? []) > countRequests(own);
+  const podRequests = countRequests(podSlots);
+  return existedThroughout && podRequests > 0 && countRequests(stream.allPods) > podRequests;
 };
 
 /** Returns one test's evidence after each slot. Counts wait until both versions have some, as in a rollout. */
 const replayStream = (metric: SlottedMetric, stream: SlottedStream, plan: BacktestPlan, trial: Trial) => {
-  const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, stream.latencyBound);
-  let [evidence, subject, both] = [NO_EVIDENCE, ZERO_COUNTS, ZERO_COUNTS];
-  return Array.from({ length: trial.end - trial.start }, (_, index) => {
-    subject = addRequestCounts(subject, stream.slotsByPod.get(trial.pod)?.[trial.start + index] ?? ZERO_COUNTS);
-    both = addRequestCounts(both, stream.allPods[trial.start + index] ?? ZERO_COUNTS);
-    if (subject.requests > 0 && both.requests > subject.requests) {
-      const observation = { step: findStepOfSlot(plan, index), subject, reference: subtractUserCounts(both, subject) };
-      [evidence, subject, both] = [updateEvidence(evidence, observation, settings), ZERO_COUNTS, ZERO_COUNTS];
+  const { latencyBound, slotsByPod, allPods } = stream;
+  const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, latencyBound);
+  const states: SimulatedMetric['streams'][number][] = [];
+  let evidence = NO_EVIDENCE;
+  let ofPod = ZERO_COUNTS;
+  let ofAllPods = ZERO_COUNTS;
+  for (let slot = trial.start; slot < trial.end; slot += 1) {
+    ofPod = addRequestCounts(ofPod, slotsByPod.get(trial.pod)?.[slot] ?? ZERO_COUNTS);
+    ofAllPods = addRequestCounts(ofAllPods, allPods[slot] ?? ZERO_COUNTS);
+    if (ofPod.requests > 0 && ofAllPods.requests > ofPod.requests) {
+      const step = findStepOfSlot(plan, slot - trial.start);
+      const reference = subtractUserCounts(ofAllPods, ofPod);
+      evidence = updateEvidence(evidence, { step, subject: ofPod, reference }, settings);
+      ofPod = ZERO_COUNTS;
+      ofAllPods = ZERO_COUNTS;
     }
-    return { latencyBound: stream.latencyBound, evidence };
-  });
+    states.push({ latencyBound, evidence });
+  }
+  return states;
 };
 
 const findStepOfSlot = ({ steps, pollIntervalMs }: BacktestPlan, index: number): number =>
@@ -154,31 +174,41 @@ const isSuspect = (evidence: Evidence, { analysis }: BacktestPlan): boolean => {
   return Math.max(...logs) >= Math.log(analysis.holdOdds) || findObviousFailure(evidence, null) !== null;
 };
 
+/** Analyses one trial slot by slot, until it ends or is rolled back. */
 const replay = (metrics: readonly SlottedMetric[], plan: BacktestPlan, trial: Trial) => {
-  const tests = metrics.map((metric) => metric.streams.map((stream) => replayStream(metric, stream, plan, trial)));
-  const run = { ...trial, isRolledBack: false, wasHeld: false, failedMetrics: new Set<string>() };
-  for (let slot = 0; slot < trial.end - trial.start && !run.isRolledBack; slot += 1) {
-    const current = metrics.map((metric, at) => ({
-      ...metric,
-      streams: tests[at]?.flatMap((test) => test[slot] ?? []) ?? [],
-    }));
+  const replayed = metrics.map((metric) => ({
+    ...metric,
+    statesByStream: metric.streams.map((stream) => replayStream(metric, stream, plan, trial)),
+  }));
+  const slotCount = trial.end - trial.start;
+  const result = { ...trial, isRolledBack: false, wasHeld: false, failedMetrics: new Set<string>() };
+  for (let slot = 0; slot < slotCount && !result.isRolledBack; slot += 1) {
+    const current = replayed.map(({ spec, calibration, statesByStream }) => {
+      return { spec, calibration, streams: statesByStream.flatMap((states) => states[slot] ?? []) };
+    });
     if (!current.some(({ streams }) => streams.some(({ evidence }) => isSuspect(evidence, plan)))) continue;
+
     const verdicts = analyseSimulatedMetrics(current, plan);
     // A suspect metric delays the rollout only at the end of a step.
-    const isStepEnd =
-      trial.start + slot + 1 === trial.end || findStepOfSlot(plan, slot + 1) > findStepOfSlot(plan, slot);
+    const isStepEnd = slot === slotCount - 1 || findStepOfSlot(plan, slot + 1) > findStepOfSlot(plan, slot);
     for (const [index, { spec }] of metrics.entries()) {
       const kind = verdicts[index]?.kind;
-      if (kind === 'failed') run.failedMetrics.add(spec.name);
-      run.isRolledBack ||= kind === 'failed' && !spec.dryRun;
-      run.wasHeld ||= kind === 'held' && isStepEnd && !spec.dryRun;
+      if (kind === 'failed') result.failedMetrics.add(spec.name);
+      if (spec.dryRun) continue;
+      if (kind === 'failed') result.isRolledBack = true;
+      if (kind === 'held' && isStepEnd) result.wasHeld = true;
     }
   }
-  return run;
+  return result;
 };
 
-/** The floors that are tried, as multiples of stable's error rate. */
-const FLOOR_FACTORS = [2, 3, 5];
+/** Lists the floors to try for an error metric that has none: round multiples of stable's error rate, lowest first. */
+const listCandidateFloors = ({ spec, streams }: SlottedMetric): readonly number[] => {
+  if (spec.kind !== 'counted' || spec.floor !== null) return [];
+  const slots = streams[0]?.allPods.filter((slot) => slot !== undefined) ?? [];
+  const failureRatio = computeFailureRatio(sumRequestCounts(slots));
+  return [2, 3, 5].map((factor) => Number((factor * failureRatio).toPrecision(2)));
+};
 
 /**
  * Finds the settings that reduce the backtest's false positives enough: `odds: strict`, or the lowest sufficient
@@ -187,25 +217,21 @@ const FLOOR_FACTORS = [2, 3, 5];
 const findRemedies = (
   metrics: readonly SlottedMetric[],
   plan: BacktestPlan,
-  rollbacks: readonly ReturnType<typeof replay>[],
+  rollbacks: readonly Trial[],
   runCount: number,
 ): readonly BacktestRemedy[] => {
   const countRollbacks = (changed: readonly SlottedMetric[], analysis: PlannedAnalysis): number =>
     rollbacks.filter((trial) => replay(changed, { ...plan, analysis }, trial).isRolledBack).length;
-  const rolledBack = countRollbacks(metrics, { ...plan.analysis, ...ODDS_THRESHOLDS.strict });
-  const remedies: BacktestRemedy[] = hasTooManyFalsePositives(rolledBack, runCount)
-    ? []
-    : [{ kind: 'strict', rolledBack }];
-  for (const metric of metrics.filter(({ spec }) => spec.kind === 'counted' && spec.floor === null)) {
-    const failureRatio = computeFailureRatio(
-      sumRequestCounts(metric.streams[0]?.allPods.flatMap((slot) => slot ?? []) ?? []),
-    );
-    for (const floor of FLOOR_FACTORS.map((factor) => Number((factor * failureRatio).toPrecision(2)))) {
-      const changed = metrics.with(metrics.indexOf(metric), { ...metric, spec: { ...metric.spec, floor } });
-      const rolledBack = countRollbacks(changed, plan.analysis);
+  const remedies: BacktestRemedy[] = [];
+  const whenStrict = countRollbacks(metrics, { ...plan.analysis, ...ODDS_THRESHOLDS.strict });
+  if (!hasTooManyFalsePositives(whenStrict, runCount)) remedies.push({ kind: 'strict', rolledBack: whenStrict });
+
+  for (const [index, metric] of metrics.entries())
+    for (const floor of listCandidateFloors(metric)) {
+      const withFloor = metrics.with(index, { ...metric, spec: { ...metric.spec, floor } });
+      const rolledBack = countRollbacks(withFloor, plan.analysis);
       if (!hasTooManyFalsePositives(rolledBack, runCount))
         return [...remedies, { kind: 'floor', metric: metric.spec.name, floor, rolledBack }];
     }
-  }
   return remedies;
 };

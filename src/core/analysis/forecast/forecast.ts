@@ -14,8 +14,7 @@ import { findIdlePeriod } from '../service/idle-period.ts';
 import { withoutProbesInHistory } from '../service/user-history.ts';
 import { sumRequestCounts } from '../statistics/evidence.ts';
 import { computeMinStepDuration } from '../thresholds/query-windows.ts';
-import type { MetricHistory } from './backtest.ts';
-import { runBacktest } from './backtest.ts';
+import { type MetricHistory, runBacktest } from './backtest.ts';
 import type { ForecastSchedule, TrafficProfile } from './power.ts';
 import { estimateCostOfFullyBrokenCanary, estimateDetectionTimes } from './power.ts';
 
@@ -44,39 +43,48 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], histor
     if (input.ok) {
       inputs.push(input.value);
       metrics.push({ name, dryRun, ...input.value.powerAnalysis });
-    } else metrics.push({ name, dryRun, kind: 'unknown', unavailableReason: input.problem });
-    isIdle ||= !input.ok && !dryRun && input.problem.kind === 'idle';
+    } else {
+      metrics.push({ name, dryRun, kind: 'unknown', unavailableReason: input.problem });
+      if (!dryRun && input.problem.kind === 'idle') isIdle = true;
+    }
   }
   const backtestPlan = { ...schedule, pollIntervalMs: plan.timings.queryIntervalMs };
   const backtest = inputs.length === 0 ? null : runBacktest(inputs, backtestPlan);
   // If one metric has no users, another one's requests are probably probes, and no change to the steps would help.
   const profile = isIdle ? undefined : inputs.find(({ spec }) => !spec.dryRun);
-  const advice = profile
-    ? [suggestLongerInterval(profile, schedule, plan), suggestDirectScraping(profile, schedule)]
-    : [];
+  if (profile === undefined) return { historyMs, metrics, backtest, advice: [] };
+  const advice = [suggestLongerInterval(profile, schedule, plan), suggestDirectScraping(profile, schedule)];
   return { historyMs, metrics, backtest, advice: advice.filter((suggestion) => suggestion !== null) };
 };
 
 const DIRECT_SCRAPE_TIMINGS = { pollIntervalMs: DIRECT_SCRAPE_INTERVAL_MS, scrapeMs: DIRECT_SCRAPE_INTERVAL_MS };
 
+/** Returns how often the plan's counters are scraped and polled, and how late they are reported. */
+const selectForecastTimings = (plan: Plan) => {
+  const { metrics, timings, directScrape } = plan;
+  // If one provider reports late, all metrics get its timing. The forecast then never promises a faster detection.
+  const provider = findDelayedProvider({ ...plan, metrics: metrics.filter(({ kind }) => kind === 'counted') });
+  const providerDelayMs = provider?.delayMs ?? 0;
+  const counters = metrics.filter(({ kind }) => kind !== 'measured');
+  if (counters.every(({ name }) => directScrape?.metrics.includes(name)))
+    return { ...DIRECT_SCRAPE_TIMINGS, providerDelayMs };
+  if (provider !== null) return { pollIntervalMs: provider.bucketMs, scrapeMs: provider.bucketMs, providerDelayMs };
+  return { pollIntervalMs: timings.queryIntervalMs, scrapeMs: timings.minWindowMs / 4, providerDelayMs };
+};
+
 const buildForecastSchedule = (plan: Plan): ForecastSchedule => {
-  const { analysis, metrics, trickle } = plan;
   const steps = plan.steps.map(({ weight }, index) => ({
     share: weight / ALL_TRAFFIC,
     ms: computeMinStepDuration(plan, index),
   }));
-  let timings = { pollIntervalMs: plan.timings.queryIntervalMs, scrapeMs: plan.timings.minWindowMs / 4 };
-  // If one provider reports late, all metrics get its timing. The forecast then never promises a faster detection.
-  const provider = findDelayedProvider({ ...plan, metrics: metrics.filter(({ kind }) => kind === 'counted') });
-  if (provider !== null) timings = { pollIntervalMs: provider.bucketMs, scrapeMs: provider.bucketMs };
-  if (metrics.every(({ kind, name }) => kind === 'measured' || plan.directScrape?.metrics.includes(name)))
-    timings = DIRECT_SCRAPE_TIMINGS;
-  const schedule = { ...timings, steps, analysis, providerDelayMs: provider?.delayMs ?? 0 };
+  const schedule = { ...selectForecastTimings(plan), steps, analysis: plan.analysis };
+  if (plan.trickle === undefined) return schedule;
   // The trickle needs some seconds for its responses, and then a scrape.
-  const ms = Math.min((steps[0]?.ms ?? 0) / 2, 10_000 + timings.scrapeMs);
-  return trickle === undefined ? schedule : { ...schedule, trickle: { share: trickle.weight / ALL_TRAFFIC, ms } };
+  const trickleMs = Math.min((steps[0]?.ms ?? 0) / 2, 10_000 + schedule.scrapeMs);
+  return { ...schedule, trickle: { share: plan.trickle.weight / ALL_TRAFFIC, ms: trickleMs } };
 };
 
+/** Runs the power analysis on one metric's history of user requests, or says why that is impossible. */
 const forecastMetric = (
   plan: Plan,
   schedule: ForecastSchedule,
@@ -92,8 +100,10 @@ const forecastMetric = (
   const bounds = spec.kind === 'counted' ? [null] : calibration.latencyBounds;
   const streams = bounds.map((latencyBound) => ({ latencyBound, intervals: listPodIntervals(users, latencyBound) }));
   const intervals = streams[0]?.intervals;
-  if (!intervals?.length) return problem({ kind: intervals === undefined ? 'bounds' : 'empty' });
-  const [durationMs, { requests }] = [measureTimeSpan(intervals), sumRequestCounts(intervals)];
+  if (intervals === undefined) return problem({ kind: 'bounds' });
+  if (intervals.length === 0) return problem({ kind: 'empty' });
+  const durationMs = measureTimeSpan(intervals);
+  const { requests } = sumRequestCounts(intervals);
   if (requests === 0 || durationMs === 0) return problem({ kind: 'idle' });
 
   const failureRates = streams.map(({ latencyBound, intervals }) => {
@@ -130,19 +140,19 @@ const suggestLongerInterval = (
 ): ForecastAdvice | null => {
   const [first] = schedule.steps;
   if (first === undefined || profile.failureRatios.every(({ failureRatio }) => failureRatio === 0)) return null;
-  const findSmallestRegression = (intervalFactor: number): number | null => {
+  const findSmallestDetectedFactor = (intervalFactor: number): number | null => {
     const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * intervalFactor }));
     const detections = estimateDetectionTimes(profile, { ...schedule, steps }, 0, steps.length - 1);
     const factor = detections.find(({ isReliable, medianMs }) => isReliable && medianMs !== null)?.regressionFactor;
     return typeof factor === 'number' ? factor : null;
   };
-  const beforeChange = findSmallestRegression(1);
-  const maxFactor =
-    Math.min(plan.timings.timeoutMs / 2, MAX_SUGGESTED_ROLLOUT_MS) / sumBy(schedule.steps, ({ ms }) => ms);
+  const beforeChange = findSmallestDetectedFactor(1);
+  const maxRolloutMs = Math.min(plan.timings.timeoutMs / 2, MAX_SUGGESTED_ROLLOUT_MS);
+  const maxMultiplier = maxRolloutMs / sumBy(schedule.steps, ({ ms }) => ms);
   for (const goal of [2, 5]) {
     if (beforeChange !== null && beforeChange <= goal) return null;
-    for (const factor of INTERVAL_MULTIPLIERS.filter((times) => times <= maxFactor)) {
-      const afterChange = findSmallestRegression(factor);
+    for (const factor of INTERVAL_MULTIPLIERS.filter((multiplier) => multiplier <= maxMultiplier)) {
+      const afterChange = findSmallestDetectedFactor(factor);
       if (afterChange !== null && afterChange <= goal)
         return { kind: 'interval', factor, firstIntervalMs: first.ms * factor, beforeChange, afterChange };
     }
@@ -153,16 +163,14 @@ const suggestLongerInterval = (
 /** Direct scraping needs a broad RBAC permission, so it must save half of the failed requests, and at least this many. */
 const MIN_SAVED_REQUESTS = 10;
 
+/** Suggests scraping the pods directly if that rolls back a fully broken canary after far fewer requests. */
 const suggestDirectScraping = (profile: TrafficProfile, schedule: ForecastSchedule): ForecastAdvice | null => {
+  if (schedule.scrapeMs < 5_000) return null;
+  const directSchedule = { ...schedule, ...DIRECT_SCRAPE_TIMINGS, providerDelayMs: 0 };
   const beforeChange = estimateCostOfFullyBrokenCanary(profile, schedule);
-  const afterChange = estimateCostOfFullyBrokenCanary(profile, {
-    ...schedule,
-    ...DIRECT_SCRAPE_TIMINGS,
-    providerDelayMs: 0,
-  });
-  if (schedule.scrapeMs < 5_000 || beforeChange === null || afterChange === null) return null;
-  const saved = beforeChange.requests - afterChange.requests;
-  return saved >= Math.max(MIN_SAVED_REQUESTS, afterChange.requests)
-    ? { kind: 'sooner', beforeChange, afterChange }
-    : null;
+  const afterChange = estimateCostOfFullyBrokenCanary(profile, directSchedule);
+  if (beforeChange === null || afterChange === null) return null;
+  const savedRequests = beforeChange.requests - afterChange.requests;
+  const isWorthwhile = savedRequests >= Math.max(MIN_SAVED_REQUESTS, afterChange.requests);
+  return isWorthwhile ? { kind: 'sooner', beforeChange, afterChange } : null;
 };

@@ -1,11 +1,17 @@
 // The power analysis estimates which regressions a plan detects, and when.
 
+import type { Evidence } from '../../../base/model/evidence.ts';
 import type { Detection, RegressionFactor, TotalFailureCost } from '../../../base/model/forecast.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
-import type { Ms } from '../../../base/util/units.ts';
-import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence } from '../statistics/evidence.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import {
+  computeFailureRatioUpperLimit,
+  type EvidenceSettings,
+  NO_EVIDENCE,
+  updateEvidence,
+} from '../statistics/evidence.ts';
 import { BROKEN_CANARY } from '../verdict/trickle.ts';
 import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
 import type { BacktestPlan } from './backtest.ts';
@@ -62,13 +68,12 @@ export const estimateDetectionTimes = (
   const maxRatio = Math.max(0, ...profile.failureRatios.map(({ failureRatio }) => failureRatio));
   const totalMs = sumBy(schedule.steps.slice(firstStep, lastStep + 1), ({ ms }) => ms);
   // If stable never failed, multiples of its failure ratio are meaningless, so only a total failure is forecast.
-  return REGRESSION_SIZES.filter((factor) => factor === 'all' || (maxRatio > 0 && maxRatio * factor < 1)).map(
-    (factor) => {
-      const estimate = (zScore: number): Ms | null =>
-        estimateTimeToRollback(profile, schedule, { factor, firstStep, zScore }, totalMs, schedule.scrapeMs / 2);
-      return { regressionFactor: factor, medianMs: estimate(0), isReliable: estimate(Z_SCORE_90_PERCENT) !== null };
-    },
-  );
+  const factors = REGRESSION_SIZES.filter((factor) => factor === 'all' || (maxRatio > 0 && maxRatio * factor < 1));
+  return factors.map((factor) => {
+    const estimate = (zScore: number): Ms | null =>
+      estimateTimeToRollback(profile, schedule, { factor, firstStep, zScore }, totalMs, schedule.scrapeMs / 2);
+    return { regressionFactor: factor, medianMs: estimate(0), isReliable: estimate(Z_SCORE_90_PERCENT) !== null };
+  });
 };
 
 /**
@@ -84,6 +89,7 @@ export const estimateCostOfFullyBrokenCanary = (
   const totalMs = sumBy(schedule.steps, ({ ms }) => ms);
   const estimate = (lagMs: Ms): Ms | null => estimateTimeToRollback(profile, planned, regression, totalMs, lagMs);
   const countRequests = (ms: Ms): number => sumBy(listStepRequests(profile, schedule, ms), ({ canary }) => canary);
+  // The newest data is half a scrape interval old on average, and a whole one at worst.
   const detectionMs = estimate(schedule.scrapeMs / 2);
   if (detectionMs === null) return null;
   const maxRequests = countRequests(estimate(schedule.scrapeMs) ?? detectionMs);
@@ -97,10 +103,10 @@ const getScheduleOfRegression = (
   regression: Regression,
 ): ForecastSchedule => {
   const { trickle, analysis } = schedule;
-  if (trickle === undefined || spec.kind !== 'counted' || regression.factor !== 'all' || regression.firstStep > 0)
-    return schedule;
-  const endless = { ...trickle, ms: Number.POSITIVE_INFINITY };
-  return { ...schedule, trickle: endless, analysis: { ...analysis, minFailures: BROKEN_CANARY.failures } };
+  const failsEverythingFromStart = spec.kind === 'counted' && regression.factor === 'all' && regression.firstStep === 0;
+  if (trickle === undefined || !failsEverythingFromStart) return schedule;
+  const endlessTrickle = { ...trickle, ms: Number.POSITIVE_INFINITY };
+  return { ...schedule, trickle: endlessTrickle, analysis: { ...analysis, minFailures: BROKEN_CANARY.failures } };
 };
 
 /** Returns the time until a regression causes a rollback, or null if that takes over `totalMs`. Data is `lagMs` old. */
@@ -124,46 +130,54 @@ const estimateTimeToRollback = (
   return pollMs > totalMs ? null : pollMs;
 };
 
-/** One observation per step is enough for the evidence, because the rates are constant within a step. */
-const wouldRollBack = (
-  profile: TrafficProfile,
-  schedule: ForecastSchedule,
-  regression: Regression,
-  ms: Ms,
-): boolean => {
+/** True if the real analysis would fail the metric on its expected counts, `elapsedMs` after the regression began. */
+const wouldRollBack = (profile: TrafficProfile, schedule: ForecastSchedule, regression: Regression, elapsedMs: Ms) => {
   const { spec, calibration } = profile;
-  const { factor, firstStep, zScore } = regression;
-  const requests = listStepRequests(
-    profile,
-    schedule,
-    ms + sumBy(schedule.steps.slice(0, firstStep), (step) => step.ms),
-  );
+  const healthyMs = sumBy(schedule.steps.slice(0, regression.firstStep), ({ ms }) => ms);
+  const stepRequests = listStepRequests(profile, schedule, healthyMs + elapsedMs);
   const streams = profile.failureRatios.map(({ latencyBound, failureRatio }) => {
     const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, latencyBound);
-    const ratio = factor === 'all' ? 1 : Math.min(1, failureRatio * factor);
-    const expected = sumBy(requests.slice(firstStep), ({ canary }) => canary * ratio);
-    const scale =
-      expected === 0 ? 1 : Math.max(0, 1 - zScore * Math.sqrt((calibration.dispersion * (1 - ratio)) / expected));
-    let evidence = NO_EVIDENCE;
-    for (const [step, { canary, stable }] of requests.entries()) {
-      const subject = { requests: canary, failures: canary * (step < firstStep ? failureRatio : ratio * scale) };
-      const reference = { requests: stable, failures: stable * failureRatio };
-      const limit = stable === 0 ? computeFailureRatioUpperLimit(evidence.reference, calibration.dispersion) : null;
-      evidence = updateEvidence(evidence, { step, subject, reference, referenceUpperLimit: limit }, settings);
-    }
-    return { latencyBound, evidence };
+    return { latencyBound, evidence: simulateEvidence(stepRequests, failureRatio, regression, settings) };
   });
-  return analyseSimulatedMetrics([{ spec, calibration, streams }], schedule)[0]?.kind === 'failed';
+  const [verdict] = analyseSimulatedMetrics([{ spec, calibration, streams }], schedule);
+  return verdict?.kind === 'failed';
 };
+
+/** One observation per step is enough for the evidence, because the rates are constant within a step. */
+const simulateEvidence = (
+  stepRequests: readonly StepRequests[],
+  stableRatio: number,
+  { factor, firstStep, zScore }: Regression,
+  settings: EvidenceSettings,
+): Evidence => {
+  const meanRatio = factor === 'all' ? 1 : Math.min(1, stableRatio * factor);
+  const meanFailures = sumBy(stepRequests.slice(firstStep), ({ canary }) => canary * meanRatio);
+  const relativeDeviation = meanFailures === 0 ? 0 : Math.sqrt((settings.dispersion * (1 - meanRatio)) / meanFailures);
+  const regressedRatio = meanRatio * Math.max(0, 1 - zScore * relativeDeviation);
+  let evidence = NO_EVIDENCE;
+  for (const [step, { canary, stable }] of stepRequests.entries()) {
+    const subject = { requests: canary, failures: canary * (step < firstStep ? stableRatio : regressedRatio) };
+    const reference = { requests: stable, failures: stable * stableRatio };
+    const limit = stable === 0 ? computeFailureRatioUpperLimit(evidence.reference, settings.dispersion) : null;
+    evidence = updateEvidence(evidence, { step, subject, reference, referenceUpperLimit: limit }, settings);
+  }
+  return evidence;
+};
+
+type StepRequests = Readonly<Record<VersionRole, number>>;
 
 /** Returns each version's requests in the steps that have begun by the time `until`. */
 const listStepRequests = ({ requestsPerSecond }: TrafficProfile, { steps, trickle }: ForecastSchedule, until: Ms) => {
+  const requests: StepRequests[] = [];
   let remainingMs = until;
-  return steps.flatMap(({ share, ms }, step) => {
+  for (const [step, { share, ms }] of steps.entries()) {
     const stepMs = Math.min(remainingMs, ms);
     remainingMs -= stepMs;
+    if (stepMs <= 0) continue;
     const trickleMs = step === 0 ? Math.min(stepMs, trickle?.ms ?? 0) : 0;
-    const canary = (requestsPerSecond * (trickleMs * (trickle?.share ?? 0) + (stepMs - trickleMs) * share)) / 1_000;
-    return stepMs <= 0 ? [] : [{ canary, stable: (requestsPerSecond * stepMs) / 1_000 - canary }];
-  });
+    const shareWeightedMs = trickleMs * (trickle?.share ?? 0) + (stepMs - trickleMs) * share;
+    const canary = (requestsPerSecond * shareWeightedMs) / 1_000;
+    requests.push({ canary, stable: (requestsPerSecond * stepMs) / 1_000 - canary });
+  }
+  return requests;
 };

@@ -40,7 +40,8 @@ export const recordOomKills = (
     stable.push(...oomKills.filter(({ at }) => at >= startedAt - STABLE_OOM_WINDOW_MS));
   const canary = [...(state.oomKills?.canary ?? [])];
   for (const { oomKills, createdAt } of podsByVersion.canary) {
-    if (createdAt >= truncateToSecond(startedAt)) canary.push(...oomKills);
+    const isPodOfThisRollout = createdAt >= truncateToSecond(startedAt);
+    if (isPodOfThisRollout) canary.push(...oomKills);
     else if (firstStepAt !== null) canary.push(...oomKills.filter(({ at }) => at >= truncateToSecond(firstStepAt)));
   }
   if (stable.length + canary.length === 0) return state;

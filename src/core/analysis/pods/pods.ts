@@ -1,4 +1,3 @@
-import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { PodHealth } from '../../../base/model/pod-health.ts';
 import type { PodFailureCounts, PodsState, TrackedPod } from '../../../base/model/pods-state.ts';
@@ -33,67 +32,69 @@ export const INITIAL_PODS_STATE: PodsState = {
 
 const countPodFailures = ({ restarts, readinessFailures }: PodFailureCounts): number => restarts + readinessFailures;
 
+/** Returns the restarts since the last poll. Containers of one pod that restart together count as one event. */
+const countNewRestarts = (previous: TrackedPod, pod: PodHealth) => {
+  const increases = pod.containerRestarts.map((count, index) => count - (previous.containerRestarts[index] ?? count));
+  const newRestarts = Math.max(0, ...increases);
+  return { newRestarts, terminationReason: pod.terminationReasons[increases.indexOf(newRestarts)] ?? '' };
+};
+
 /**
  * Counts the restarts and readiness failures of a version's pods. A pod is only tracked once it has been ready, because
  * many healthy pods restart while they wait for a sidecar or a database.
  */
 const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHealth[]): PodFailureCounts => {
-  const trackedPods = new Map(before.pods.map((pod) => [pod.name, pod]));
+  const previousByName = new Map(before.pods.map((pod) => [pod.name, pod]));
   const pods: TrackedPod[] = [];
   let { restarts, readinessFailures, lastTerminationReason } = before;
-  for (const { terminationReasons, createdAt: _createdAt, oomKills: _oomKills, ...pod } of observedPods) {
-    const previous = trackedPods.get(pod.name);
+  for (const observed of observedPods) {
+    const { terminationReasons: _reasons, createdAt: _createdAt, oomKills: _oomKills, ...pod } = observed;
+    const previous = previousByName.get(pod.name);
     if (previous === undefined) {
       if (pod.isReady) pods.push({ ...pod, restartsSinceReady: 0, isCountedUnready: false });
       continue;
     }
-    // Containers of one pod that restart together count as one event.
-    const restartIncreases = pod.containerRestarts.map(
-      (count, index) => count - (previous.containerRestarts[index] ?? count),
-    );
-    const newRestarts = Math.max(0, ...restartIncreases);
-    const hasBecomeUnready =
-      newRestarts === 0 && previous.isReady && (!pod.isReady || pod.readinessChangedAt !== previous.readinessChangedAt);
-    // A crash first shows as an unready pod and later as a restart, so it must be counted only once.
-    readinessFailures += Number(hasBecomeUnready) - Number(newRestarts > 0 && previous.isCountedUnready);
-    restarts += newRestarts;
-    if (newRestarts > 0) lastTerminationReason = terminationReasons[restartIncreases.indexOf(newRestarts)] ?? '';
-    pods.push({
-      ...pod,
-      restartsSinceReady: previous.restartsSinceReady + newRestarts,
-      isCountedUnready: !pod.isReady && newRestarts === 0 && (hasBecomeUnready || previous.isCountedUnready),
-    });
+    const { newRestarts, terminationReason } = countNewRestarts(previous, observed);
+    const hasStayedReady = pod.isReady && pod.readinessChangedAt === previous.readinessChangedAt;
+    let isCountedUnready = previous.isCountedUnready && !pod.isReady;
+    if (newRestarts > 0) {
+      restarts += newRestarts;
+      lastTerminationReason = terminationReason;
+      // A crash first shows as an unready pod and later as a restart, so it must be counted only once.
+      if (previous.isCountedUnready) readinessFailures -= 1;
+      isCountedUnready = false;
+    } else if (previous.isReady && !hasStayedReady) {
+      readinessFailures += 1;
+      isCountedUnready = !pod.isReady;
+    }
+    pods.push({ ...pod, restartsSinceReady: previous.restartsSinceReady + newRestarts, isCountedUnready });
   }
   return { pods, restarts, readinessFailures, lastTerminationReason };
 };
 
 /**
  * Adds one poll of both versions' pod restarts and readiness failures to the evidence. The canary's expected share of
- * them is the larger of its pod share and its traffic share (`share`, from 0 to 1). This is because some pod failures
- * scale with the pod count, and others with traffic.
+ * them is the larger of its pod share and its traffic share (from 0 to 1). This is because some pod failures scale with
+ * the pod count, and others with traffic.
  */
 export const updatePodHealthEvidence = (
   state: PodsState,
   podsByVersion: Readonly<Record<VersionRole, readonly PodHealth[]>>,
-  share: number,
+  trafficShare: number,
   at: Ms,
 ): PodsState => {
   const stable = trackPodFailures(state.stable, podsByVersion.stable);
   const canary = trackPodFailures(state.canary, podsByVersion.canary);
-  const [canaryPodCount, stablePodCount] = [state.canary.pods.length, state.stable.pods.length];
-  const canaryShare = Math.max(share, canaryPodCount / Math.max(1, canaryPodCount + stablePodCount));
-  const countNew = (part: number, before: PodFailureCounts, after: PodFailureCounts): RequestCounts => ({
-    requests: part * NOMINAL_REQUEST_COUNT,
-    failures: countPodFailures(after) - countPodFailures(before),
-  });
-  const [subject, reference] = [
-    countNew(canaryShare, state.canary, canary),
-    countNew(1 - canaryShare, state.stable, stable),
-  ];
-  let { evidence } = state;
-  if (subject.failures + reference.failures > 0)
-    evidence = updateEvidence(evidence, { step: 0, subject, reference }, POD_TEST_SETTINGS);
-  return { ...state, at, needsRead: false, stable, canary, evidence };
+  const updated = { ...state, at, needsRead: false, stable, canary };
+  const newCanaryFailures = countPodFailures(canary) - countPodFailures(state.canary);
+  const newStableFailures = countPodFailures(stable) - countPodFailures(state.stable);
+  if (newCanaryFailures + newStableFailures <= 0) return updated;
+
+  const podShare = state.canary.pods.length / Math.max(1, state.canary.pods.length + state.stable.pods.length);
+  const canaryShare = Math.max(trafficShare, podShare);
+  const subject = { requests: canaryShare * NOMINAL_REQUEST_COUNT, failures: newCanaryFailures };
+  const reference = { requests: (1 - canaryShare) * NOMINAL_REQUEST_COUNT, failures: newStableFailures };
+  return { ...updated, evidence: updateEvidence(state.evidence, { step: 0, subject, reference }, POD_TEST_SETTINGS) };
 };
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);

@@ -28,13 +28,23 @@ export const selectCountedResponses = (
   select: (counts: RouteCounts) => RequestCounts,
 ): CountsByVersion => ({ canary: select(counts?.canary ?? {}), stable: select(counts?.stable ?? {}) });
 
+/** Returns a phrase such as ` since step 2` for counts that begin at `sinceStep`. It is empty if that is obvious. */
+const describePeriod = (sinceStep: number, firstStep: number, context: AnalysisContext): string => {
+  const { versionUnderTest, step = 0, fullLoadStep } = context;
+  const omitsEarlierSteps = sinceStep > firstStep;
+  if (omitsEarlierSteps && (versionUnderTest === 'stable' || sinceStep === fullLoadStep))
+    return ` since ${formatVersionName(versionUnderTest)} took all traffic`;
+  if (versionUnderTest === 'stable') return '';
+  return omitsEarlierSteps || sinceStep !== step ? ` since step ${sinceStep + 1}` : '';
+};
+
 /** Selects a test's requests from the step at which `start` began, or else all, with a phrase for that period. */
 export const selectShownCounts = (
   stream: EvidenceStream,
   start: EvidenceStart | null,
   context: AnalysisContext,
 ): { readonly counts: CountsByVersion; readonly periodText: string } => {
-  const { versionUnderTest, step = 0, fullLoadStep, analysis } = context;
+  const { versionUnderTest, step = 0, analysis } = context;
   const warmUpNote =
     analysis.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(analysis.ignoreFirstMs)}` : '';
   const [firstStart] = stream.evidence.starts;
@@ -44,18 +54,12 @@ export const selectShownCounts = (
   const total = toReportedCountsByVersion(stream.total);
   if (counts === null) return { counts: total, periodText: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
 
-  let period = sinceStep === step ? '' : ` since step ${sinceStep + 1}`;
-  if (sinceStep > firstStep) period = ` since step ${sinceStep + 1}`;
-  if (versionUnderTest === 'stable') period = '';
-  if (sinceStep > firstStep && (versionUnderTest === 'stable' || sinceStep === fullLoadStep))
-    period = ` since ${formatVersionName(versionUnderTest)} took all traffic`;
+  const periodText = `${describePeriod(sinceStep, firstStep, context)}${warmUpNote}`;
   const other = getOtherVersion(versionUnderTest);
-  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, periodText: `${period}${warmUpNote}` };
-  const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? total;
-  return {
-    counts: { ...counts, [other]: earlierCounts[other] },
-    periodText: `${period}${warmUpNote} (${other} measured earlier)`,
-  };
+  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, periodText };
+  // The other version had no traffic in that period, so its counts from all steps are shown.
+  const allSteps = countRequestsSinceStep(stream, firstStep) ?? total;
+  return { counts: { ...counts, [other]: allSteps[other] }, periodText: `${periodText} (${other} measured earlier)` };
 };
 
 /** After a recheck or a late scrape, the step's counts and the evidence can cover different parts of a step. */

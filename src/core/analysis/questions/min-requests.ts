@@ -3,6 +3,7 @@
 import type { Evidence, UserCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import { formatCount, formatDuration, formatVersionName } from '../../../base/util/format.ts';
+import { getOtherVersion } from '../../../base/util/units.ts';
 import { buildVerdict } from './answer.ts';
 import type { AnalysisContext } from './scored-metric.ts';
 
@@ -24,23 +25,25 @@ const describeMissingStepRequests = (
   { versionUnderTest, analysis, step }: AnalysisContext,
 ): string | null => {
   const { minRequests, ignoreFirstMs } = analysis;
-  const reference = formatVersionName(versionUnderTest === 'canary' ? 'stable' : 'canary');
-  const stepRequests = state.step[versionUnderTest].requests;
+  const subjectName = formatVersionName(versionUnderTest);
+  const referenceName = formatVersionName(getOtherVersion(versionUnderTest));
   const describeShortage = (count: number): string =>
-    `${formatVersionName(versionUnderTest)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
-  if (stepRequests < minRequests)
-    return `${describeShortage(stepRequests)}${formatProbesNote(state.step[versionUnderTest])}`;
-  if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
-  const current =
-    step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.startStep === step);
-  const analysedRequests = current?.testedCounts.requests ?? 0;
-  if (analysedRequests >= minRequests) return null;
+    `${subjectName} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
+  const received = state.step[versionUnderTest];
+  if (received.requests < minRequests) return `${describeShortage(received.requests)}${formatProbesNote(received)}`;
+  if (evidence.reference.requests === 0) return `${referenceName} had no requests to compare with`;
+
+  const { starts } = evidence;
+  const testOfStep = step === undefined ? starts.at(-1) : starts.find(({ startStep }) => startStep === step);
+  const comparedRequests = testOfStep?.testedCounts.requests ?? 0;
+  if (comparedRequests >= minRequests) return null;
   if (ignoreFirstMs > 0)
-    return `${describeShortage(analysedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
-  const countText = analysedRequests === 0 ? 'none' : `only ${formatCount(analysedRequests)}`;
-  return `${countText} of the ${formatCount(stepRequests)} requests that ${formatVersionName(versionUnderTest)} had in this step could be compared with ${reference} yet`;
+    return `${describeShortage(comparedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
+  const countText = comparedRequests === 0 ? 'none' : `only ${formatCount(comparedRequests)}`;
+  return `${countText} of the ${formatCount(received.requests)} requests that ${subjectName} had in this step could be compared with ${referenceName} yet`;
 };
 
+/** Describes the shortage if all steps together have fewer than `min-requests` compared requests, or returns null. */
 const describeMissingRolloutRequests = (
   { state, evidence }: RequestCountInput,
   { analysis: { minRequests } }: AnalysisContext,
@@ -58,15 +61,16 @@ const describeMissingRolloutRequests = (
 };
 
 /** Returns the verdict for a step without enough requests, or null if it has enough. */
-export const checkMinRequests = (input: RequestCountInput, step: AnalysisContext): MetricVerdict | null => {
-  const stepShortage = describeMissingStepRequests(input, step);
+export const checkMinRequests = (input: RequestCountInput, context: AnalysisContext): MetricVerdict | null => {
+  const stepShortage = describeMissingStepRequests(input, context);
   if (stepShortage === null) return null;
   if (input.hasLowTraffic !== true) return buildVerdict('pending', stepShortage);
-  if (step.isLastStep) {
-    const rolloutShortage = describeMissingRolloutRequests(input, step);
+  // At low traffic, only the last step waits, and the requests of all steps count.
+  if (context.isLastStep) {
+    const rolloutShortage = describeMissingRolloutRequests(input, context);
     return rolloutShortage === null ? null : buildVerdict('pending', rolloutShortage);
   }
   const stepRequests = formatCount(input.state.step.canary.requests);
-  const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(step.analysis.minRequests)}`;
-  return { kind: 'ignored', evidenceScore: null, explanation };
+  const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(context.analysis.minRequests)}`;
+  return buildVerdict('ignored', explanation);
 };

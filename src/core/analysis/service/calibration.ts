@@ -5,6 +5,7 @@ import type { Calibration } from '../../../base/model/plan.ts';
 import type { PlannedCounter, PlannedLatency, PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { isCountingResponses } from '../../../base/model/planned-metric.ts';
 import type { Sample } from '../../../base/model/sample.ts';
+import { maxBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
   findHistoryEnd,
@@ -58,34 +59,36 @@ export const calibrateMetric = (
   current: Sample | null = null,
   { isSticky = false, failingPod }: CalibrationOptions = {},
 ): Omit<Calibration, 'evidenceWeight'> => {
-  const ownSickPod = history === null ? null : findRecentlySickPod(metric, history);
-  const sickPod = metric.kind === 'latency' ? (ownSickPod ?? failingPod ?? null) : ownSickPod;
-  const [healthyHistory = null, healthyCurrent = null] = [history, current].map(
-    (sample) => sample && filterSeriesByPod(sample, (pod) => pod !== sickPod?.name),
-  );
-  const latencyBounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, healthyHistory, healthyCurrent);
-  const streams = (metric.kind === 'counted' ? [null] : latencyBounds).map((bound) =>
-    history === null ? [] : listPodIntervals(history, bound),
-  );
-  const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
-  const [firstStream = history === null ? [] : listPodIntervals(history, null)] = nonEmptyStreams;
-  const withoutSickPod = (ticks: readonly PodInterval[]) => ticks.filter(({ pod }) => pod !== sickPod?.name);
-  const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(withoutSickPod(ticks), canaryPods));
-  const historySummary = summariseHistory(firstStream, withoutSickPod(firstStream));
-  const recurringIncidentMs = Math.max(0, ...nonEmptyStreams.map(measureRecurringIncidentMs));
-  const shouldLearn = (historySummary?.durationMs ?? 0) < MIN_FULL_HISTORY_MS;
-  const traffic = isCountingResponses(metric) ? measureRecentRequestRate(firstStream) : null;
+  let sickPod = history === null ? null : findRecentlySickPod(metric, history);
+  if (metric.kind === 'latency') sickPod ??= failingPod ?? null;
+  const isHealthy = (pod: string | null): boolean => pod !== sickPod?.name;
+  const withoutSickPod = (sample: Sample | null) => sample && filterSeriesByPod(sample, isHealthy);
+  const keepHealthyIntervals = (intervals: readonly PodInterval[]) => intervals.filter(({ pod }) => isHealthy(pod));
+  const latencyBounds =
+    metric.kind === 'latency' ? selectLatencyBounds(metric, withoutSickPod(history), withoutSickPod(current)) : [];
+
+  // An error metric has one stream of counts, and a latency metric has one for each bound.
+  const listIntervals = (bound: number | null) => (history === null ? [] : listPodIntervals(history, bound));
+  const bounds = metric.kind === 'latency' ? latencyBounds : [null];
+  const streams = bounds.map(listIntervals).filter((intervals) => intervals.length > 0);
+  const firstStream = streams[0] ?? listIntervals(null);
+  const summary = summariseHistory(firstStream, keepHealthyIntervals(firstStream));
+  const isHistoryShort = (summary?.durationMs ?? 0) < MIN_FULL_HISTORY_MS;
+
+  const estimates = streams.map((stream) => estimateDispersionAndTolerance(keepHealthyIntervals(stream), canaryPods));
   const dispersion = Math.max(1, ...estimates.map((estimate) => estimate.dispersion));
-  return {
-    dispersion: isSticky ? estimateDispersionForStickySessions(dispersion, nonEmptyStreams, shouldLearn) : dispersion,
+  let calibration: Omit<Calibration, 'evidenceWeight'> = {
+    dispersion: isSticky ? estimateDispersionForStickySessions(dispersion, streams, isHistoryShort) : dispersion,
     tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
     latencyBounds,
-    history: historySummary,
-    ...(traffic !== null && { traffic }),
-    ...(sickPod !== null && { sickPod }),
-    ...(recurringIncidentMs > 0 && { recurringIncidentMs }),
-    ...(shouldLearn && { learnsDispersion: shouldLearn }),
+    history: summary,
   };
+  const traffic = isCountingResponses(metric) ? measureRecentRequestRate(firstStream) : null;
+  const recurringIncidentMs = maxBy(streams, measureRecurringIncidentMs);
+  if (traffic !== null) calibration = { ...calibration, traffic };
+  if (sickPod !== null) calibration = { ...calibration, sickPod };
+  if (recurringIncidentMs > 0) calibration = { ...calibration, recurringIncidentMs };
+  return isHistoryShort ? { ...calibration, learnsDispersion: true } : calibration;
 };
 
 const findRecentlySickPod = (metric: PlannedCounter, history: Sample): SickPod | null => {
@@ -105,11 +108,13 @@ const findRecentlySickPod = (metric: PlannedCounter, history: Sample): SickPod |
 const estimateDispersionForStickySessions = (
   dispersion: number,
   streams: readonly (readonly PodInterval[])[],
-  shouldLearn: boolean,
-): number => Math.max(shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1, dispersion, ...streams.map(estimateDispersionOverTime));
+  isHistoryShort: boolean,
+): number =>
+  Math.max(isHistoryShort ? MAX_ASSUMED_BURST_SIZE : 1, dispersion, ...streams.map(estimateDispersionOverTime));
 
 const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInterval[]): Calibration['history'] => {
-  const [{ requests }, durationMs] = [sumRequestCounts(all), measureTimeSpan(all)];
+  const { requests } = sumRequestCounts(all);
+  const durationMs = measureTimeSpan(all);
   if (requests === 0 || durationMs === 0) return null;
   const failureRatio = computeFailureRatio(sumRequestCounts(healthy));
   const latestRequestsPerSecond = measureLatestRequestsPerSecond(all);
@@ -120,27 +125,23 @@ const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInte
 
 /** Selects the histogram bounds at which latency is analysed. The user's `bound` comes first. */
 const selectLatencyBounds = (
-  { bound }: PlannedLatency,
+  { bound: userBound }: PlannedLatency,
   history: Sample | null,
   current: Sample | null,
 ): readonly number[] => {
-  const userBounds = bound === null ? [] : [bound];
-  const historyCounts = countSlowRequestsByBound(history, (sample, at) =>
-    sumRequestCounts(listPodIntervals(sample, at)),
-  );
-  const historyBounds = selectInformativeLatencyBounds(
-    historyCounts.filter(({ latencyBound }) => latencyBound !== bound),
-  );
+  const historyCounts = countSlowRequestsByBound(history, countSlowRequestsInHistory);
   const currentCounts = countSlowRequestsByBound(current, countSlowRequestsSincePodStart);
+  const atOtherBounds = historyCounts.filter(({ latencyBound }) => latencyBound !== userBound);
+  const historyBounds = selectInformativeLatencyBounds(atOtherBounds);
+  if (userBound === null) return historyBounds.length > 0 ? historyBounds : selectBestAvailableBounds(currentCounts);
+
   // Normally only the user's bound is analysed. If stable routinely exceeds it, a canary could get much slower without
   // exceeding it more often, so other bounds are added.
-  const availableCounts = historyCounts.some(({ requests }) => requests > 0) ? historyCounts : currentCounts;
-  const atUserBound = availableCounts.find(({ latencyBound }) => latencyBound === bound) ?? ZERO_COUNTS;
-  if (bound !== null && computeFailureRatio(atUserBound) <= INFORMATIVE_BOUNDS.maxShare) return userBounds;
-  if (historyBounds.length > 0) return [...new Set([...userBounds, ...historyBounds])];
-  const counts = bound === null ? currentCounts : availableCounts;
-  const informative = selectInformativeLatencyBounds(counts);
-  return [...new Set([...userBounds, ...(informative.length > 0 ? informative : selectFallbackLatencyBound(counts))])];
+  const counts = historyCounts.some(({ requests }) => requests > 0) ? historyCounts : currentCounts;
+  const atUserBound = counts.find(({ latencyBound }) => latencyBound === userBound) ?? ZERO_COUNTS;
+  if (computeFailureRatio(atUserBound) <= INFORMATIVE_BOUNDS.maxShare) return [userBound];
+  const otherBounds = historyBounds.length > 0 ? historyBounds : selectBestAvailableBounds(counts);
+  return [...new Set([userBound, ...otherBounds])];
 };
 
 type HistogramSample = Extract<Sample, { kind: 'buckets' }>;
@@ -160,6 +161,9 @@ const countSlowRequestsByBound = (
   return bounds.map((latencyBound) => ({ latencyBound, ...count(sample, latencyBound) }));
 };
 
+const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): RequestCounts =>
+  sumRequestCounts(listPodIntervals(sample, bound));
+
 /**
  * Counts the requests slower than `bound` since stable's pods started. A metrics source without history can provide
  * only these cumulative counters.
@@ -172,10 +176,12 @@ const countSlowRequestsSincePodStart = ({ buckets }: HistogramSample, bound: num
 };
 
 /**
- * Selects a fallback latency bound, for when every histogram bound is exceeded too rarely or too often to be useful. If
- * stable is faster than every bound, the lowest is used. If it is slower than all of them, the highest is used.
+ * Selects the informative bounds, or else one bound if all are exceeded too rarely or too often to be useful. If stable
+ * is faster than every bound, the lowest is used. If it is slower than all of them, the highest is used.
  */
-const selectFallbackLatencyBound = (counts: readonly BoundCounts[]): readonly number[] => {
+const selectBestAvailableBounds = (counts: readonly BoundCounts[]): readonly number[] => {
+  const informative = selectInformativeLatencyBounds(counts);
+  if (informative.length > 0) return informative;
   const nearest =
     counts.find((boundCounts) => computeFailureRatio(boundCounts) <= INFORMATIVE_BOUNDS.maxShare) ?? counts.at(-1);
   return nearest === undefined ? [] : [nearest.latencyBound];
@@ -189,14 +195,14 @@ const LONG_RUNNING_GAP = { factor: 10, minShareAbove: 0.9 } as const;
  * requests, and so must not count towards `maxShare`.
  */
 const findLongRunningShare = (counts: readonly BoundCounts[]): number => {
-  const gapStart = counts.find((lower) => {
+  for (const lower of counts) {
+    const slowerShare = computeFailureRatio(lower);
     const upper = counts.find(({ latencyBound }) => latencyBound >= LONG_RUNNING_GAP.factor * lower.latencyBound);
-    return (
-      computeFailureRatio(lower) <= 1 - INFORMATIVE_BOUNDS.maxShare &&
-      (upper?.failures ?? 0) >= LONG_RUNNING_GAP.minShareAbove * lower.failures
-    );
-  });
-  return gapStart === undefined ? 0 : computeFailureRatio(gapStart);
+    const areNearlyAllFarSlower = (upper?.failures ?? 0) >= LONG_RUNNING_GAP.minShareAbove * lower.failures;
+    const areEnoughFaster = slowerShare <= 1 - INFORMATIVE_BOUNDS.maxShare;
+    if (areNearlyAllFarSlower && areEnoughFaster) return slowerShare;
+  }
+  return 0;
 };
 
 /**
@@ -212,10 +218,13 @@ const selectInformativeLatencyBounds = (counts: readonly BoundCounts[]): readonl
     const isUseful = share >= INFORMATIVE_BOUNDS.minShare && share <= maxShare;
     if (isUseful && informative.at(-1)?.failures !== boundCounts.failures) informative.push(boundCounts);
   }
-  const count = Math.min(INFORMATIVE_BOUNDS.count, informative.length);
-  return Array.from({ length: count }, (_, index) =>
-    Math.round((index * (informative.length - 1)) / Math.max(1, count - 1)),
-  ).flatMap((index) => informative[index]?.latencyBound ?? []);
+  return pickEvenly(informative, INFORMATIVE_BOUNDS.count).map(({ latencyBound }) => latencyBound);
+};
+
+/** Picks at most `count` evenly spaced items, including the first and the last. */
+const pickEvenly = <Item>(items: readonly Item[], count: number): readonly Item[] => {
+  const indexes = Array.from({ length: count }, (_, pick) => Math.round((pick * (items.length - 1)) / (count - 1)));
+  return items.filter((_, index) => indexes.includes(index));
 };
 
 // --- Metric weights ---------------------------------------------------------------

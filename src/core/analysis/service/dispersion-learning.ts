@@ -43,15 +43,15 @@ export const findEvidenceWithoutBurstAllowance = (
   { overdispersion, evidence }: EvidenceStream,
   calibration: Calibration,
 ): Evidence | null => {
+  if (overdispersion === undefined) return null;
   const { subject, reference } = evidence;
-  const ratio = subject.failures / Math.max(1, subject.requests);
-  const isSevere =
-    ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
   // Failures that a single burst explains do not delay the next step. At 10 requests/s, waiting for them would delay 4
   // of 100 good releases (test/bench/analysis, G5).
-  return overdispersion !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
-    ? rescaleEvidence(evidence, overdispersion.dispersion / calibration.dispersion)
-    : null;
+  if (subject.failures <= MAX_ASSUMED_BURST_SIZE) return null;
+  const ratio = subject.failures / Math.max(1, subject.requests);
+  const isFarAboveReference = reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
+  const isSevere = ratio >= MIN_SEVERE_FAILURE_RATIO && isFarAboveReference;
+  return isSevere ? rescaleEvidence(evidence, overdispersion.dispersion / calibration.dispersion) : null;
 };
 
 /** Changing phi rescales every log-likelihood ratio by the same factor, because each is a sum divided by phi. */

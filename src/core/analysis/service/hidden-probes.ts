@@ -12,6 +12,7 @@ import {
   IDLE_WINDOW_MS,
   listScrapeIntervalsForRoute,
   mergeIntervalsIntoWindows,
+  type PodWindow,
   withoutStartupProbes,
 } from './user-history.ts';
 
@@ -32,10 +33,14 @@ const listCombinations = (probes: readonly CountedProbe[]): readonly (readonly C
     const repeats = Array.from({ length: MAX_REQUESTS_PER_PROBE + 1 }, (_, count) => Array(count).fill(probe));
     combinations = combinations.flatMap((combination) => repeats.map((repeat) => [...combination, ...repeat]));
   }
+  // Of equally many requests, those of different probes are likelier than two of one probe.
   return combinations.sort((a, b) => a.length - b.length || new Set(b).size - new Set(a).size);
 };
 
-/** Returns the combination of candidates that explains the most windows. It is empty unless that is most of them. */
+/**
+ * Returns the combination of candidates that explains the most windows. It is empty unless that is most of them.
+ * `perScrapeOptions` are the numbers of requests that one metrics scrape may add.
+ */
 const selectProbesThatExplainRequests = (
   intervals: readonly PodInterval[],
   knownProbes: readonly CountedProbe[],
@@ -44,21 +49,19 @@ const selectProbesThatExplainRequests = (
 ): readonly CountedProbe[] => {
   const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
   if (windows.length < MIN_WINDOWS) return [];
-  let best: readonly CountedProbe[] = [];
-  let mostExplained = windows.length / 2;
+  let best = { combination: [] as readonly CountedProbe[], explained: windows.length / 2 };
   for (const combination of listCombinations(candidates)) {
     const probes = [...withoutStartupProbes(knownProbes), ...combination];
     const probesPerMs = sumBy(probes, ({ intervalMs }) => 1 / intervalMs);
     for (const perScrape of perScrapeOptions) {
-      const explained = windows.filter(
-        ({ durationMs, scrapeCount, requests }) =>
-          Math.abs(requests - durationMs * probesPerMs - scrapeCount * perScrape) < MAX_COUNT_DEVIATION,
-      ).length;
-      if (explained > mostExplained && doRequestsAlwaysCoverProbes(intervals, probes, perScrape))
-        [best, mostExplained] = [combination, explained];
+      const isExplained = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
+        Math.abs(requests - durationMs * probesPerMs - scrapeCount * perScrape) < MAX_COUNT_DEVIATION;
+      const explained = windows.filter(isExplained).length;
+      if (explained > best.explained && doRequestsAlwaysCoverProbes(intervals, probes, perScrape))
+        best = { combination, explained };
     }
   }
-  return best;
+  return best.combination;
 };
 
 /**
@@ -73,27 +76,27 @@ export const inferHiddenProbes = (
 ): readonly CountedProbe[] => {
   if (history === null) return [];
   let candidates = hidden
-    .map(({ intervalMs, isStartup }): CountedProbe => ({ route: null, intervalMs, isStartup, isInferred: true }))
     .filter(({ isStartup }) => !isStartup)
-    .slice(0, MAX_CANDIDATES);
+    .slice(0, MAX_CANDIDATES)
+    .map(({ intervalMs, isStartup }): CountedProbe => ({ route: null, intervalMs, isStartup, isInferred: true }));
   // Health routes come first, so that a probe which is counted there is not also looked for among the users.
   const isSplitByRoute = signals.routeLabels.length > 0 && signals.probes.every(({ route }) => route !== null);
   const searchedRoutes = isSplitByRoute ? [...routes.filter(isHealthRoute), ...signals.busiestRoutes] : [null];
   const inferred: CountedProbe[] = [];
   for (const route of searchedRoutes) {
     if (candidates.length === 0) break;
-    const found = selectProbesThatExplainRequests(
-      listScrapeIntervalsForRoute(history, signals, route),
-      signals.probes.filter((probe) => probe.route === route),
-      candidates,
-      route === null ? [0, 1] : [0],
-    );
+    const intervals = listScrapeIntervalsForRoute(history, signals, route);
+    const knownProbes = signals.probes.filter((probe) => probe.route === route);
+    const perScrapeOptions = route === null ? [0, 1] : [0];
+    const found = selectProbesThatExplainRequests(intervals, knownProbes, candidates, perScrapeOptions);
     candidates = candidates.filter((probe) => !found.includes(probe));
+    // A probe route is left out of the analysis as a whole, so nothing needs to be subtracted there.
     if (route === null || !isProbeRoute(route)) inferred.push(...found.map((probe) => ({ ...probe, route })));
   }
   // A startup probe has ended before the history begins. It usually runs the same command as the other probes.
   const [first] = inferred;
   if (first === undefined) return [];
-  const startupProbes = hidden.filter(({ isStartup }) => isStartup).slice(0, 1);
-  return [...inferred, ...startupProbes.map(({ intervalMs }) => ({ ...first, intervalMs, isStartup: true }))];
+  const startupProbe = hidden.find(({ isStartup }) => isStartup);
+  if (startupProbe !== undefined) inferred.push({ ...first, intervalMs: startupProbe.intervalMs, isStartup: true });
+  return inferred;
 };

@@ -19,15 +19,14 @@ export interface IdlePeriod {
 const TRIAL_BURST_REQUESTS = { min: 5, max: 36 } as const;
 const MAX_TRIALS = 5;
 
+/** True for a few small bursts on one pod, each with at most one scrape of every pod, in a mostly empty history. */
 const looksLikeTrialScrapes = (intervals: readonly PodInterval[]): boolean => {
   const active = intervals.filter(({ requests }) => requests > 0);
   const bursts = active.filter(({ requests }) => requests >= TRIAL_BURST_REQUESTS.min);
   const podCount = new Set(intervals.map(({ pod }) => pod)).size;
-  return (
-    bursts.length <= MAX_TRIALS &&
-    bursts.every(({ pod, requests }) => pod === bursts[0]?.pod && requests <= TRIAL_BURST_REQUESTS.max) &&
-    active.length <= Math.min(bursts.length * podCount, intervals.length / 2)
-  );
+  const isTrial = ({ pod, requests }: PodInterval) => pod === bursts[0]?.pod && requests <= TRIAL_BURST_REQUESTS.max;
+  const maxActiveIntervals = Math.min(bursts.length * podCount, intervals.length / 2);
+  return bursts.length <= MAX_TRIALS && bursts.every(isTrial) && active.length <= maxActiveIntervals;
 };
 
 /** Returns null if the history is empty or has user requests. Its probes must already have been removed. */

@@ -4,7 +4,7 @@
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { PodInterval } from '../counting/intervals.ts';
-import { addRequestCounts, computeFailureRatio, ZERO_COUNTS } from '../statistics/evidence.ts';
+import { computeFailureRatio, sumRequestCounts } from '../statistics/evidence.ts';
 
 const MIN_BLOCK_MS: Ms = 30_000;
 /**
@@ -37,19 +37,19 @@ interface Episode {
   isSevere: boolean;
 }
 
-export const computeMedianScrapeInterval = (intervals: readonly PodInterval[]): Ms =>
-  intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
+const findUpperMedian = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
 
+export const computeMedianScrapeInterval = (intervals: readonly PodInterval[]): Ms =>
+  findUpperMedian(intervals.map(({ from, to }) => to - from));
+
+/** Cuts the history into numbered time windows, called blocks, and sums all pods' counts in each, oldest first. */
 const sumByBlock = (intervals: readonly PodInterval[]) => {
   const blockMs = Math.max(MIN_BLOCK_MS, computeMedianScrapeInterval(intervals));
   const getBlockIndex = ({ from, to }: PodInterval): number => Math.floor((from + to) / 2 / blockMs);
-  const blocks = new Map<number, RequestCounts>();
-  for (const interval of intervals.toSorted((a, b) => getBlockIndex(a) - getBlockIndex(b)))
-    if (interval.requests > 0)
-      blocks.set(
-        getBlockIndex(interval),
-        addRequestCounts(blocks.get(getBlockIndex(interval)) ?? ZERO_COUNTS, interval),
-      );
+  const withRequests = intervals.filter(({ requests }) => requests > 0);
+  const groups = [...Map.groupBy(withRequests, getBlockIndex)].sort(([a], [b]) => a - b);
+  const blocks = new Map(groups.map(([index, group]) => [index, sumRequestCounts(group)]));
   return { blocks, blockMs, getBlockIndex };
 };
 
@@ -61,7 +61,7 @@ export const measureRecurringIncidentMs = (intervals: readonly PodInterval[]): M
   const { blocks, blockMs } = sumByBlock(intervals);
   const lengths = findErrorRateOutlierPeriods(blocks).map(({ firstIndex, lastIndex }) => lastIndex - firstIndex);
   if (lengths.length < MAX_INCIDENTS) return 0;
-  return blockMs * Math.max(1, lengths.sort((a, b) => a - b)[lengths.length >> 1] ?? 0);
+  return blockMs * Math.max(1, findUpperMedian(lengths));
 };
 
 /**
@@ -74,12 +74,9 @@ export const withoutIncidents = (intervals: readonly PodInterval[]): readonly Po
     .sort((a, b) => b.deviation - a.deviation)
     .filter(({ isSevere }, rank) => isSevere || rank < MAX_INCIDENTS);
   // An incident starts and ends in the middle of a time window, so the windows before and after it are removed too.
-  return intervals.filter((interval) =>
-    incidents.every(
-      ({ firstIndex, lastIndex }) =>
-        getBlockIndex(interval) < firstIndex - 1 || getBlockIndex(interval) > lastIndex + 1,
-    ),
-  );
+  const isNearIncident = (index: number): boolean =>
+    incidents.some(({ firstIndex, lastIndex }) => index >= firstIndex - 1 && index <= lastIndex + 1);
+  return intervals.filter((interval) => !isNearIncident(getBlockIndex(interval)));
 };
 
 /**
@@ -88,14 +85,15 @@ export const withoutIncidents = (intervals: readonly PodInterval[]): readonly Po
  */
 const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>): Episode[] => {
   const rates = [...blocks.values()].map(computeFailureRatio).sort((a, b) => a - b);
-  const medianRate = rates[(rates.length - 1) >> 1] ?? 0;
+  const medianRate = rates[Math.floor((rates.length - 1) / 2)] ?? 0;
   const episodes: Episode[] = [];
   for (const [index, { requests, failures }] of blocks) {
     const expected = medianRate * requests;
     const deviation = Math.abs(failures - expected);
     const isSevere = deviation >= MIN_SEVERE_DIFFERENCE * requests;
     const isBeyondChance = deviation > MIN_EXTRA_FAILURES + MIN_STANDARD_DEVIATIONS * Math.sqrt(expected);
-    if (!isBeyondChance || !(isSevere || deviation > MIN_RELATIVE_DIFFERENCE * expected)) continue;
+    const isLarge = isSevere || deviation > MIN_RELATIVE_DIFFERENCE * expected;
+    if (!isBeyondChance || !isLarge) continue;
 
     const previous = episodes.at(-1);
     if (previous?.lastIndex === index - 1) {

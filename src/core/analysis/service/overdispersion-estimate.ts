@@ -2,8 +2,7 @@ import type { DispersionSums, RequestCounts } from '../../../base/model/evidence
 import type { Calibration } from '../../../base/model/plan.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import type { PodInterval } from '../counting/intervals.ts';
-import { groupByPod } from '../counting/intervals.ts';
+import { groupByPod, type PodInterval } from '../counting/intervals.ts';
 import { sumRequestCounts } from '../statistics/evidence.ts';
 import { computeMedianScrapeInterval, withoutIncidents } from './incidents.ts';
 
@@ -21,9 +20,7 @@ const BLOCK_LENGTHS_MS = [5_000, 30_000, 60_000] as const;
  */
 const MIN_STANDARD_ERRORS = 3;
 const MIN_RELATIVE_INCREASE = 0.05;
-/**
- * To reveal bursts of failures, this many consecutive time windows of stable's history are compared with each other.
- */
+/** To reveal bursts, this many consecutive time windows of stable's history are compared with each other. */
 const NEIGHBOUR_BLOCK_COUNT = 6;
 /**
  * A burst size that is estimated from neighbouring time windows must be significant by this many standard errors. The
@@ -61,23 +58,32 @@ export const estimateDispersionAndTolerance = (
   history: readonly PodInterval[],
   canaryPods: number,
 ): Pick<Calibration, 'dispersion' | 'tolerance'> => {
-  const intervals = withoutIncidents(history);
-  const blocks = groupCountsForEachWindowLength(intervals);
-  const [shortestBlocks = []] = blocks;
+  const blocksByLength = groupCountsForEachWindowLength(withoutIncidents(history));
+  const [shortestBlocks = []] = blocksByLength;
   const neighbours = groupNeighbouringTimeWindows(shortestBlocks);
   const phiOverTime = selectSignificantDispersion([neighbours], MIN_NEIGHBOUR_STANDARD_ERRORS);
   if (!canCompareFailuresByPod(shortestBlocks)) return { dispersion: phiOverTime, tolerance: DEFAULT_TOLERANCE };
+
+  // Lasting differences between stable's pods widen the canary's tolerance. They are factored out of the blocks, so
+  // that they do not also inflate the dispersion factor (phi).
   const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
-  if (podEffects === null)
-    return { dispersion: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: DEFAULT_TOLERANCE };
-  // Lasting differences between stable's pods widen the canary's tolerance. They are factored out here, so that they do
-  // not also inflate the dispersion factor (phi).
-  const { relativeFailureRatios: ratios, standardDeviation } = podEffects;
-  const adjust = (cell: PodBlockCounts) => ({ ...cell, requests: cell.requests * (ratios.get(cell.pod) ?? 1) });
-  const phiByPod = selectSignificantDispersion(blocks.map((groups) => groups.map((group) => group.map(adjust))));
-  const widened = 1 + 2 * standardDeviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / ratios.size);
-  const tolerance = Math.min(MAX_TOLERANCE, Math.max(DEFAULT_TOLERANCE, widened));
-  return { dispersion: Math.max(phiOverTime, phiByPod), tolerance };
+  const phiByPod = selectSignificantDispersion(blocksByLength.map((blocks) => withoutPodEffects(blocks, podEffects)));
+  return { dispersion: Math.max(phiOverTime, phiByPod), tolerance: computeTolerance(podEffects, canaryPods) };
+};
+
+/** Weights each pod's requests by its usual failure ratio, so that its usual failures are the expected ones. */
+const withoutPodEffects = (blocks: readonly CellGroup[], effects: PodEffects | null): readonly CellGroup[] => {
+  if (effects === null) return blocks;
+  const getRatio = (pod: string): number => effects.relativeFailureRatios.get(pod) ?? 1;
+  return blocks.map((block) => block.map((cell) => ({ ...cell, requests: cell.requests * getRatio(cell.pod) })));
+};
+
+/** Allows two standard errors of the difference between the mean of the canary's pods and the mean of stable's. */
+const computeTolerance = (effects: PodEffects | null, canaryPods: number): number => {
+  if (effects === null) return DEFAULT_TOLERANCE;
+  const stablePods = effects.relativeFailureRatios.size;
+  const standardError = effects.standardDeviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / stablePods);
+  return Math.min(MAX_TOLERANCE, Math.max(DEFAULT_TOLERANCE, 1 + 2 * standardError));
 };
 
 /**
@@ -126,7 +132,7 @@ const canCompareFailuresByPod = (groups: readonly CellGroup[]): boolean => {
 
 // --- Dispersion estimates ---------------------------------------------------------
 
-interface DispersionEstimate {
+export interface DispersionEstimate {
   /** The variance of how failures are split, as a multiple of the variance expected by chance. */
   readonly value: number;
   /** The standard error of the dispersion estimate under the null hypothesis of independent failures. */
@@ -140,51 +146,52 @@ interface DispersionEstimate {
 const selectSignificantDispersion = (
   candidates: readonly (readonly CellGroup[])[],
   standardErrors = MIN_STANDARD_ERRORS,
-): number =>
-  candidates.reduce((dispersion, groups) => {
+): number => {
+  let dispersion = 1;
+  for (const groups of candidates) {
     const { value, standardError } = estimateDispersionFromFailureSplit(groups);
     const margin = Math.max(MIN_RELATIVE_INCREASE, standardErrors * standardError);
-    return value > dispersion * (1 + margin) ? value : dispersion;
-  }, 1);
+    if (value > dispersion * (1 + margin)) dispersion = value;
+  }
+  return dispersion;
+};
 
 /**
  * Estimates the dispersion factor from how unevenly failures are split within each group of pods or time windows. With
  * equal request counts, it equals Pearson's chi-squared divided by its degrees of freedom.
  *
  * Each group is weighted by its failures, because failures produce the evidence. Deviations are not normalised pod by
- * pod, so one failure on a pod with few requests has little effect. The expected mean and variance are those of a
- * multinomial distribution.
+ * pod, so one failure on a pod with few requests has little effect.
  */
 const estimateDispersionFromFailureSplit = (groups: readonly CellGroup[]): DispersionEstimate =>
   toDispersionEstimate(groups.reduce(addFailureSplit, EMPTY_DISPERSION_SUMS));
 
 export const EMPTY_DISPERSION_SUMS = { failures: 0, squaredDeviation: 0, expectedDeviation: 0, variance: 0 };
 
-export const addFailureSplit = (split: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
+/**
+ * Adds how far a group's failures are from a split in proportion to its requests, as a sum of squares. It also adds the
+ * mean and the variance that this sum has by chance, which are those of a multinomial distribution.
+ */
+export const addFailureSplit = (sums: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
   const { requests, failures } = sumRequestCounts(group);
-  if (failures === 0) return split;
-  let [squaredDeviation, squares, cubes] = [split.squaredDeviation, 0, 0];
-  for (const cell of group) {
-    const share = cell.requests / requests;
-    squaredDeviation += (cell.failures - failures * share) ** 2;
-    squares += share ** 2;
-    cubes += share ** 3;
-  }
+  if (failures === 0) return sums;
+  let { squaredDeviation } = sums;
+  for (const cell of group) squaredDeviation += (cell.failures - failures * (cell.requests / requests)) ** 2;
+  const squaredShares = sumBy(group, (cell) => (cell.requests / requests) ** 2);
+  const cubedShares = sumBy(group, (cell) => (cell.requests / requests) ** 3);
   const variance =
-    2 * failures * (failures - 1) * (squares - 2 * cubes + squares ** 2) + 4 * failures * (cubes - squares ** 2);
+    2 * failures * (failures - 1) * (squaredShares - 2 * cubedShares + squaredShares ** 2) +
+    4 * failures * (cubedShares - squaredShares ** 2);
   return {
-    failures: split.failures + failures,
+    failures: sums.failures + failures,
     squaredDeviation,
-    expectedDeviation: split.expectedDeviation + failures * (1 - squares),
-    variance: split.variance + variance,
+    expectedDeviation: sums.expectedDeviation + failures * (1 - squaredShares),
+    variance: sums.variance + variance,
   };
 };
 
-export const toDispersionEstimate = ({
-  squaredDeviation,
-  expectedDeviation,
-  variance,
-}: DispersionSums): DispersionEstimate => {
+export const toDispersionEstimate = (sums: DispersionSums): DispersionEstimate => {
+  const { squaredDeviation, expectedDeviation, variance } = sums;
   if (expectedDeviation <= 0) return { value: 1, standardError: 0 };
   const standardError = Math.sqrt(Math.max(0, variance)) / expectedDeviation;
   return { value: squaredDeviation / expectedDeviation, standardError };
@@ -197,31 +204,38 @@ interface PodEffects {
   readonly standardDeviation: number;
 }
 
+/** Sums each pod's failures, and those that it would have if each block's were split in proportion to the requests. */
+const sumFailuresByPod = (blocks: readonly CellGroup[]) => {
+  const sums = new Map<string, { pod: string; failures: number; expected: number }>();
+  for (const block of blocks) {
+    const total = sumRequestCounts(block);
+    for (const { pod, requests, failures } of block) {
+      const sum = sums.get(pod) ?? { pod, failures: 0, expected: 0 };
+      sum.failures += failures;
+      sum.expected += (total.failures * requests) / total.requests;
+      sums.set(pod, sum);
+    }
+  }
+  return [...sums.values()];
+};
+
 /**
  * Estimates how much the pods' failure ratios differ over the whole history. Returns null unless the difference is
  * statistically significant, after allowing for failures that come in bursts (`dispersion`).
  */
-const estimateLastingPodDifferences = (groups: readonly CellGroup[], dispersion: number): PodEffects | null => {
-  const sums = new Map<string, { failures: number; expected: number }>();
-  for (const group of groups) {
-    const { requests, failures } = sumRequestCounts(group);
-    for (const cell of group) {
-      const sum = sums.get(cell.pod) ?? { failures: 0, expected: 0 };
-      sum.failures += cell.failures;
-      sum.expected += (failures * cell.requests) / requests;
-      sums.set(cell.pod, sum);
-    }
-  }
-  const cells = [...sums].map(([pod, { failures, expected }]) => ({ pod, failures, requests: expected }));
-  const { value, standardError } = estimateDispersionFromFailureSplit([cells]);
+const estimateLastingPodDifferences = (blocks: readonly CellGroup[], dispersion: number): PodEffects | null => {
+  const pods = sumFailuresByPod(blocks);
+  // The whole history is one group, whose failures should be split in proportion to the expected ones.
+  const group = pods.map(({ pod, failures, expected }) => ({ pod, failures, requests: expected }));
+  const { value, standardError } = estimateDispersionFromFailureSplit([group]);
   if (value <= dispersion * (1 + MIN_STANDARD_ERRORS * standardError)) return null;
-  const totalFailures = sumRequestCounts(cells).failures;
-  const squares = sumBy(cells, ({ requests }) => requests ** 2);
-  const excessDeviation = (value - dispersion) * (totalFailures - squares / totalFailures);
-  return {
-    relativeFailureRatios: new Map(
-      cells.map(({ pod, failures, requests }) => [pod, requests === 0 ? 1 : failures / requests]),
-    ),
-    standardDeviation: Math.sqrt((excessDeviation / squares) * (cells.length / (cells.length - 1))),
-  };
+
+  // Pods whose ratios have variance v add about v times `squaredExpected` to the squared deviation.
+  const totalFailures = sumBy(pods, ({ failures }) => failures);
+  const squaredExpected = sumBy(pods, ({ expected }) => expected ** 2);
+  const deviationByChance = totalFailures - squaredExpected / totalFailures;
+  const variance = ((value - dispersion) * deviationByChance) / squaredExpected;
+  const besselCorrection = pods.length / (pods.length - 1);
+  const ratios = new Map(pods.map(({ pod, failures, expected }) => [pod, expected === 0 ? 1 : failures / expected]));
+  return { relativeFailureRatios: ratios, standardDeviation: Math.sqrt(variance * besselCorrection) };
 };

@@ -5,7 +5,12 @@ import type { Calibration } from '../../../base/model/plan.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { addRequestCounts } from '../statistics/evidence.ts';
-import { addFailureSplit, EMPTY_DISPERSION_SUMS, toDispersionEstimate } from './overdispersion-estimate.ts';
+import {
+  addFailureSplit,
+  type DispersionEstimate,
+  EMPTY_DISPERSION_SUMS,
+  toDispersionEstimate,
+} from './overdispersion-estimate.ts';
 
 /** One pod's counts between two scrapes. `at` is the time of the second scrape. */
 export interface PodScrapeCounts extends RequestCounts {
@@ -82,35 +87,35 @@ export const addReferenceCountsToDispersionEstimate = (
   return { ...overdispersion, groupings };
 };
 
+/** Collects counts by pod or by block in a view's current time window. A finished window is added to its sums. */
 const addCountsToDispersionWindows = (
   view: DispersionView,
-  { blocks, by }: (typeof DISPERSION_VIEWS)[number],
+  { blocks: blocksPerWindow, by }: (typeof DISPERSION_VIEWS)[number],
   counts: readonly PodScrapeCounts[],
   blockMs: Ms,
 ): DispersionView => {
   let { sums, windowIndex } = view;
   const cells = new Map(view.currentWindow);
-  for (const podCounts of counts) {
-    if (podCounts.requests === 0) continue;
-    const shortBlock = Math.floor(podCounts.at / blockMs);
-    if (Math.floor(shortBlock / blocks) > windowIndex) {
-      [sums, windowIndex] = [addTimeWindowToDispersionSums(sums, [...cells]), Math.floor(shortBlock / blocks)];
+  for (const scrape of counts) {
+    if (scrape.requests === 0) continue;
+    const blockIndex = Math.floor(scrape.at / blockMs);
+    const windowOfScrape = Math.floor(blockIndex / blocksPerWindow);
+    if (windowOfScrape > windowIndex) {
+      sums = addWindowToSums(sums, [...cells]);
+      windowIndex = windowOfScrape;
       cells.clear();
     }
-    const key = by === 'pod' ? podCounts.pod : String(shortBlock);
-    const existing = cells.get(key);
-    cells.set(key, existing === undefined ? podCounts : addRequestCounts(existing, podCounts));
+    const key = by === 'pod' ? scrape.pod : String(blockIndex);
+    const cell = cells.get(key);
+    cells.set(key, cell === undefined ? scrape : addRequestCounts(cell, scrape));
   }
   return { sums, windowIndex, currentWindow: [...cells] };
 };
 
 /** A time window with only one pod or scrape is skipped, because there is no split of failures to measure. */
-const addTimeWindowToDispersionSums = (
-  split: DispersionSums,
-  cells: DispersionView['currentWindow'],
-): DispersionSums => {
-  const counts = cells.map(([, tally]) => tally);
-  return counts.length < 2 ? split : addFailureSplit(split, counts);
+const addWindowToSums = (sums: DispersionSums, cells: DispersionView['currentWindow']): DispersionSums => {
+  const counts = cells.map(([, cell]) => cell);
+  return counts.length < 2 ? sums : addFailureSplit(sums, counts);
 };
 
 /**
@@ -120,11 +125,23 @@ const addTimeWindowToDispersionSums = (
 export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): Overdispersion => ({
   ...overdispersion,
   groupings: overdispersion.groupings.map(({ sums, windowIndex, currentWindow }) => ({
-    sums: addTimeWindowToDispersionSums(sums, currentWindow),
+    sums: addWindowToSums(sums, currentWindow),
     windowIndex,
     currentWindow: [],
   })),
 });
+
+/** Picks the dispersion factor from the estimates over short and long time windows, by `STANDARD_ERROR_FACTORS`. */
+const selectDispersion = (short: DispersionEstimate, long: DispersionEstimate): number => {
+  const { seen, margin, longer } = STANDARD_ERROR_FACTORS;
+  const areBurstsSeen = short.value > 1 + seen * short.standardError;
+  const shortPhi = areBurstsSeen ? short.value * (1 + margin * short.standardError) : 1;
+  const isLongHigher = long.value > shortPhi * (1 + longer * long.standardError);
+  return isLongHigher ? long.value : shortPhi;
+};
+
+const countHistoryFailures = ({ history }: Calibration): number =>
+  history === null ? 0 : (history.durationMs / 1_000) * history.requestsPerSecond * history.failureRatio;
 
 /**
  * Estimates the dispersion factor (phi) from the reference version, which is usually stable. Both its history and this
@@ -132,25 +149,17 @@ export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): O
  */
 const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration: Calibration) => {
   const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
-    groupings.map(({ sums, currentWindow }) => addTimeWindowToDispersionSums(sums, currentWindow));
-  const primarySums = 2 * shortByPod.failures < byTime.failures ? byTime : shortByPod;
-  const [shortEstimate, longEstimate] = [toDispersionEstimate(primarySums), toDispersionEstimate(longByPod)];
-  const shortPhi =
-    shortEstimate.value > 1 + STANDARD_ERROR_FACTORS.seen * shortEstimate.standardError
-      ? shortEstimate.value * (1 + STANDARD_ERROR_FACTORS.margin * shortEstimate.standardError)
-      : 1;
-  const isLongerHigher =
-    longEstimate.value > shortPhi * (1 + STANDARD_ERROR_FACTORS.longer * longEstimate.standardError);
-  const dispersion = Math.max(calibration.dispersion, isLongerHigher ? longEstimate.value : shortPhi);
-  const { history } = calibration;
-  const historyFailures =
-    history === null ? 0 : (history.durationMs / 1_000) * history.requestsPerSecond * history.failureRatio;
-  const rolloutConfidence = Math.min(
-    primarySums.failures / dispersion / MIN_BURSTS_FOR_ESTIMATE,
-    (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.standardError) ** 2,
-  );
-  const confidence = Math.min(1, historyFailures / dispersion / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence);
-  return { dispersion, confidence };
+    groupings.map(({ sums, currentWindow }) => addWindowToSums(sums, currentWindow));
+  // Pods cannot be compared if most failures fell into windows with only one pod.
+  const shortSums = shortByPod.failures < byTime.failures / 2 ? byTime : shortByPod;
+  const shortEstimate = toDispersionEstimate(shortSums);
+  const dispersion = Math.max(calibration.dispersion, selectDispersion(shortEstimate, toDispersionEstimate(longByPod)));
+
+  const historyBursts = countHistoryFailures(calibration) / dispersion;
+  const rolloutBursts = shortSums.failures / dispersion;
+  const precision = (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.standardError) ** 2;
+  const rolloutConfidence = Math.min(rolloutBursts / MIN_BURSTS_FOR_ESTIMATE, precision);
+  return { dispersion, confidence: Math.min(1, historyBursts / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence) };
 };
 
 /**
@@ -166,7 +175,7 @@ export const estimateDispersion = (overdispersion: Overdispersion, calibration: 
   const hasStableNeverFailed =
     confidence === 0 &&
     overdispersion.groupings.every(({ currentWindow }) => currentWindow.every(([, { failures }]) => failures === 0));
-  const assumedPhi =
-    hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
+  const isCanaryOutage = hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE;
+  const assumedPhi = isCanaryOutage ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
   return dispersion + (1 - confidence) * Math.max(0, assumedPhi - dispersion);
 };

@@ -11,7 +11,13 @@ import { countAllRequests, countSymptom, sumScrapeReadings } from '../counting/s
 export const getRecurringIncidentMs = ({ analysis }: Plan): Ms =>
   Math.max(0, ...Object.values(analysis.calibrations).map(({ recurringIncidentMs = 0 }) => recurringIncidentMs));
 
-/** Compares a symptom in the service's newest scrapes with the recurring incidents. `usualLevel` is its healthy level. */
+/** A symptom is present while it is above this multiple of its usual level. */
+const RAISED_FACTOR = 1.5;
+
+/**
+ * Says whether a symptom in the service's newest scrapes has outlasted the recurring incidents, may still end like one,
+ * or has ended. `usualLevel` is its healthy level for each request.
+ */
 export const compareWithRecurringIncidents = (
   plan: Plan,
   { recentScrapes }: MetricState,
@@ -24,12 +30,14 @@ export const compareWithRecurringIncidents = (
   const newestAt = Math.max(0, ...readings.map(({ to }) => to));
   // Each window has one scrape of every pod.
   const windowMs = Math.max(plan.timings.counterIntervalMs, incidentMs / 3);
-  const isRaisedUntil = (end: Ms): boolean => {
+  const wasRaised = (agoMs: Ms): boolean => {
+    const end = newestAt - agoMs;
     const counts = sumScrapeReadings(readings.filter(({ to }) => to > end - windowMs && to <= end));
-    return countSymptom(counts, symptom) > 1.5 * usualLevel * countAllRequests(counts);
+    return countSymptom(counts, symptom) > RAISED_FACTOR * usualLevel * countAllRequests(counts);
   };
-  if (!isRaisedUntil(newestAt)) return 'has-ended';
-  for (let ageMs = windowMs; ageMs < incidentMs + 2 * windowMs; ageMs += windowMs)
-    if (!isRaisedUntil(newestAt - ageMs)) return 'may-end';
+  if (!wasRaised(0)) return 'has-ended';
+  // An incident can also touch one more window at each end.
+  const longestIncidentMs = incidentMs + 2 * windowMs;
+  for (let agoMs = windowMs; agoMs < longestIncidentMs; agoMs += windowMs) if (!wasRaised(agoMs)) return 'may-end';
   return 'lasts-longer';
 };

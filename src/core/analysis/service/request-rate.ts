@@ -3,8 +3,7 @@
 import type { Calibration } from '../../../base/model/plan.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import type { PodInterval } from '../counting/intervals.ts';
-import { countRequestsInRange, findHistoryEnd, measureTimeSpan } from '../counting/intervals.ts';
+import { countRequestsInRange, findHistoryEnd, measureTimeSpan, type PodInterval } from '../counting/intervals.ts';
 import { computeMedianScrapeInterval } from './incidents.ts';
 
 const BLOCK_MS: Ms = 60_000;
@@ -37,15 +36,17 @@ export const measureLatestRequestsPerSecond = (intervals: readonly PodInterval[]
 export const measureRecentRequestRate = (
   intervals: readonly PodInterval[],
 ): NonNullable<Calibration['traffic']> | null => {
-  const blocks = sumRequestsByMinute(intervals);
-  const total = sumBy(blocks, (requests) => requests);
-  if (blocks.length < MIN_BLOCKS || total === 0) return null;
+  const minutes = sumRequestsByMinute(intervals);
+  const total = sumBy(minutes, (requests) => requests);
+  if (minutes.length < MIN_BLOCKS || total === 0) return null;
   // Differences between neighbouring minutes measure the variance without the daily curve. For Poisson arrivals, their
   // mean square is twice the mean count.
-  const squares = blocks.slice(1).reduce((sum, requests, index) => sum + (requests - (blocks[index] ?? 0)) ** 2, 0);
-  const dispersion = squares / (blocks.length - 1) / ((2 * total) / blocks.length);
+  const differences = minutes.slice(1).map((requests, index) => requests - (minutes[index] ?? 0));
+  const meanSquare = sumBy(differences, (difference) => difference ** 2) / differences.length;
+  const meanCount = total / minutes.length;
+  const dispersion = meanSquare / (2 * meanCount);
   return {
-    requests: blocks.slice(-RECENT_BLOCKS).reduce((sum, requests) => sum + requests, 0),
+    requests: sumBy(minutes.slice(-RECENT_BLOCKS), (requests) => requests),
     durationMs: RECENT_BLOCKS * BLOCK_MS,
     dispersion: dispersion > MAX_CHANCE_DISPERSION ? dispersion : 1,
   };

@@ -28,26 +28,35 @@ interface Suspect {
   readonly others: readonly RequestCounts[];
 }
 
+/** Returns the error rate, or the mean latency for a latency metric. */
 const computeLevel = ({ requests, failures }: RequestCounts): number => (requests > 0 ? failures / requests : 0);
 
 const keepsFailing = ({ own, parts, others }: Suspect): boolean => {
-  return (
-    scoreHigherRate(toFailureRate(own), toFailureRate(sumRequestCounts(others)), SICK_POD.factor) >= SICK_POD.logOdds &&
-    parts.every((part) => computeFailureRatio(part) >= computeFailureRatio(own) / SICK_POD.factor)
-  );
+  const logOdds = scoreHigherRate(toFailureRate(own), toFailureRate(sumRequestCounts(others)), SICK_POD.factor);
+  const minRatioOfPart = computeFailureRatio(own) / SICK_POD.factor;
+  return logOdds >= SICK_POD.logOdds && parts.every((part) => computeFailureRatio(part) >= minRatioOfPart);
 };
 
 const staysSlow = (spec: PlannedLatency, { own, parts, others }: Suspect): boolean => {
   // Of only two pods, the faster one may be the sick one, because a failure takes no time.
   if (others.length < 2) return false;
-  const usual = Math.max(...others.map(computeLevel));
-  const minIncrease = RELEVANT_SLOWDOWN.ms / (getMsPerHistogramUnit(spec) ?? Number.POSITIVE_INFINITY);
-  const limit = Math.max(SLOW_POD.factor * usual, usual + minIncrease);
-  return (
-    usual > 0 &&
-    own.requests <= (SLOW_POD.maxLoad * sumRequestCounts(others).requests) / others.length &&
-    parts.every((part) => part.requests >= SLOW_POD.requests && computeLevel(part) >= limit)
-  );
+  const usualLatency = Math.max(...others.map(computeLevel));
+  const isBusy = own.requests > (SLOW_POD.maxLoad * sumRequestCounts(others).requests) / others.length;
+  if (usualLatency <= 0 || isBusy) return false;
+  const msPerUnit = getMsPerHistogramUnit(spec);
+  const minIncrease = msPerUnit === null ? 0 : RELEVANT_SLOWDOWN.ms / msPerUnit;
+  const slowLatency = Math.max(SLOW_POD.factor * usualLatency, usualLatency + minIncrease);
+  return parts.every((part) => part.requests >= SLOW_POD.requests && computeLevel(part) >= slowLatency);
+};
+
+/** Sums one pod's counts in equal parts of its time. Returns null if that time is too short or a part is empty. */
+const sumConsecutiveParts = (intervals: readonly PodInterval[]): readonly RequestCounts[] | null => {
+  const start = intervals[0]?.from ?? 0;
+  const durationMs = (intervals.at(-1)?.to ?? 0) - start;
+  if (durationMs < SICK_POD.ms) return null;
+  // The 0.01 keeps a slightly early scrape in its part.
+  const parts = Map.groupBy(intervals, ({ from }) => Math.floor((SICK_POD.parts * (from - start)) / durationMs + 0.01));
+  return parts.size < SICK_POD.parts ? null : [...parts.values()].map(sumRequestCounts);
 };
 
 /**
@@ -62,17 +71,10 @@ export const findSickPod = (spec: PlannedCounter, intervals: readonly PodInterva
   }));
   const [worst, ...others] = pods.sort((a, b) => computeLevel(b.counts) - computeLevel(a.counts));
   if (worst === undefined || others.length === 0 || worst.counts.failures === 0) return null;
+  const parts = sumConsecutiveParts(worst.intervals);
+  if (parts === null) return null;
 
-  const [from, to] = [worst.intervals[0]?.from ?? 0, worst.intervals.at(-1)?.to ?? 0];
-  const parts = Map.groupBy(worst.intervals, (interval) =>
-    Math.floor((SICK_POD.parts * (interval.from - from)) / (to - from) + 0.01),
-  );
-  if (to - from < SICK_POD.ms || parts.size < SICK_POD.parts) return null;
-  const suspect = {
-    own: worst.counts,
-    parts: [...parts.values()].map(sumRequestCounts),
-    others: others.map(({ counts }) => counts),
-  };
+  const suspect = { own: worst.counts, parts, others: others.map(({ counts }) => counts) };
   const isSick = spec.kind === 'latency' ? staysSlow(spec, suspect) : keepsFailing(suspect);
   if (!isSick) return null;
   return {

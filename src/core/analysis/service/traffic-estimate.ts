@@ -7,7 +7,7 @@ import type { Signals } from '../../../base/model/signals.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../../../base/util/format.ts';
 import { sumBy } from '../../../base/util/sums.ts';
-import type { Ms } from '../../../base/util/units.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { listPodIntervals, measureTimeSpan } from '../counting/intervals.ts';
 import { findIdlePeriod, type IdlePeriod } from './idle-period.ts';
 
@@ -18,10 +18,8 @@ const MIN_IDLE_MS: Ms = 15_000;
 const MINUTE: Ms = 60_000;
 /** A longer `interval` is only suggested up to this duration, because users would not wait longer. */
 const MAX_SUGGESTED_DURATION_MS: Ms = 2 * 60 * MINUTE;
-/**
- * The highest first weight that is suggested, in basis points. Above it, the canary would serve most of the traffic.
- */
-const MAX_SUGGESTED_FIRST_WEIGHT = 5_000;
+/** The highest first weight that is suggested. Above it, the canary would serve most of the traffic. */
+const MAX_SUGGESTED_FIRST_PERCENT = 50;
 
 type PlanSpec = Pick<Spec, 'steps' | 'analysis' | 'noDataTimeoutMs' | 'load' | 'metrics'>;
 
@@ -62,7 +60,7 @@ const describeMissingUsers = ({ durationMs, trialScrapes }: IdlePeriod, spec: Pl
   // With `min-requests`, the first weight waits for requests. Otherwise the last one does, unless the canary has
   // no series, which ends the rollout sooner.
   const stepCount = analysis.isMinRequestsPerStep ? steps.findIndex(({ weight }) => weight > 0) + 1 : steps.length;
-  const totalMs = steps.slice(0, stepCount).reduce((sum, { intervalMs }) => sum + intervalMs, noDataTimeoutMs);
+  const totalMs = noDataTimeoutMs + sumBy(steps.slice(0, stepCount), ({ intervalMs }) => intervalMs);
   const periodMs = durationMs < MIN_HISTORY_MS ? durationMs : Math.round(durationMs / MINUTE) * MINUTE;
   const trials =
     trialScrapes === 0 ? '' : ` (${formatCount(trialScrapes)} requests look like this action's own scrapes)`;
@@ -83,39 +81,47 @@ const buildGeneratedLoadAdvice = ({ load, metrics }: PlanSpec): Advice => {
   return { advice: `${NO_USERS_ADVICE}:`, snippet: toYamlSnippet(...lines) };
 };
 
-const describeRolloutShortage = (rate: number, { steps, analysis: { minRequests }, noDataTimeoutMs }: PlanSpec) => {
-  const plannedRequests = sumBy(steps, ({ weight, intervalMs }) => estimateRequests(rate, weight, intervalMs));
-  const due = Math.floor(plannedRequests + estimateRequests(rate, steps.at(-1)?.weight ?? 0, noDataTimeoutMs));
-  if (due >= minRequests) return null;
+/** Returns null if all steps together get `min-requests`. `requestsPerMs` is the rate of both versions. */
+const describeRolloutShortage = (requestsPerMs: number, { steps, noDataTimeoutMs, analysis }: PlanSpec) => {
+  const { minRequests } = analysis;
+  const requestsInSteps = sumBy(steps, ({ weight, intervalMs }) => estimateRequests(requestsPerMs, weight, intervalMs));
+  const requestsWhileWaiting = estimateRequests(requestsPerMs, steps.at(-1)?.weight ?? 0, noDataTimeoutMs);
+  const expected = Math.floor(requestsInSteps + requestsWhileWaiting);
+  if (expected >= minRequests) return null;
+
   const longestIntervalMs = Math.max(...steps.map(({ intervalMs }) => intervalMs));
-  const interval = Math.ceil((longestIntervalMs * minRequests) / plannedRequests / MINUTE) * MINUTE;
-  const intervalAdvice =
-    interval * steps.length <= MAX_SUGGESTED_DURATION_MS ? `, or set \`interval: ${interval / MINUTE}m\`` : '';
+  const sufficientMinutes = Math.ceil((longestIntervalMs * minRequests) / requestsInSteps / MINUTE);
+  const isBearable = sufficientMinutes * MINUTE * steps.length <= MAX_SUGGESTED_DURATION_MS;
+  const intervalAdvice = isBearable ? `, or set \`interval: ${sufficientMinutes}m\`` : '';
   return {
-    message: `Stable gets ${formatNumber(rate * MINUTE, '')} user requests a minute. The canary can expect ${due} in the whole rollout, and the analysis needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
+    message: `Stable gets ${formatNumber(requestsPerMs * MINUTE, '')} user requests a minute. The canary can expect ${expected} in the whole rollout, and the analysis needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
     advice: `Release when there is more traffic${intervalAdvice}`,
   };
 };
 
-const describeStepShortage = (rate: number, { steps, analysis: { minRequests }, noDataTimeoutMs }: PlanSpec) => {
+/** Describes the first step that cannot get `min-requests`, or returns null. */
+const describeStepShortage = (requestsPerMs: number, { steps, noDataTimeoutMs, analysis }: PlanSpec) => {
+  const { minRequests } = analysis;
   const step = steps.find(
-    (each) => estimateRequests(rate, each.weight, each.intervalMs + noDataTimeoutMs) < minRequests,
+    ({ weight, intervalMs }) => estimateRequests(requestsPerMs, weight, intervalMs + noDataTimeoutMs) < minRequests,
   );
   if (step === undefined) return null;
+
   const totalMs = step.intervalMs + noDataTimeoutMs;
-  const expected = Math.floor(estimateRequests(rate, step.weight, totalMs));
-  const sufficientWeight = Math.ceil((minRequests * 100) / (rate * totalMs)) * 100;
-  const interval = Math.ceil((minRequests * 10_000) / (rate * step.weight) / MINUTE) * MINUTE;
+  const expected = Math.floor(estimateRequests(requestsPerMs, step.weight, totalMs));
+  const sufficientPercent = Math.ceil((minRequests * 100) / (requestsPerMs * totalMs));
+  const sufficientMinutes = Math.ceil((minRequests * ALL_TRAFFIC) / (requestsPerMs * step.weight) / MINUTE);
   // Any one of these fixes is sufficient.
   const fixes = ['Release when there is more traffic'];
-  if (sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT) fixes.push(`start at ${sufficientWeight / 100}%`);
-  if (interval <= MAX_SUGGESTED_DURATION_MS) fixes.push(`set \`interval: ${interval / MINUTE}m\``);
+  if (sufficientPercent <= MAX_SUGGESTED_FIRST_PERCENT) fixes.push(`start at ${sufficientPercent}%`);
+  if (sufficientMinutes * MINUTE <= MAX_SUGGESTED_DURATION_MS) fixes.push(`set \`interval: ${sufficientMinutes}m\``);
   if (expected > 0) fixes.push(`set \`min-requests: ${expected}\`, which detects only large regressions`);
-  const message = `Stable gets ${formatCount(rate * MINUTE)} requests a minute. At ${formatWeight(step.weight)} the canary can expect ${expected} in ${formatDuration(totalMs)} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`;
+  const message = `Stable gets ${formatCount(requestsPerMs * MINUTE)} requests a minute. At ${formatWeight(step.weight)} the canary can expect ${expected} in ${formatDuration(totalMs)} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`;
   return { message, advice: fixes.join(', or ') };
 };
 
-const estimateRequests = (rate: number, weight: number, ms: Ms): number => (rate * weight * ms) / 10_000;
+const estimateRequests = (requestsPerMs: number, weight: number, ms: Ms): number =>
+  (requestsPerMs * weight * ms) / ALL_TRAFFIC;
 
 /** Returns stable's requests per millisecond, or null if its history is too short. */
 export const computeRequestRate = (history: Sample | null): number | null => {

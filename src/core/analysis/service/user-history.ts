@@ -36,36 +36,44 @@ const withZeroValues = <AnySeries extends Series>(series: AnySeries): AnySeries 
 const getSeriesRoute = (series: Series, { routeLabels }: Signals): string =>
   readRouteFromLabels(parseSeriesLabels(series.id), routeLabels);
 
+const isOnRoute = (series: Series, signals: Signals, route: string | null): boolean =>
+  route === null || getSeriesRoute(series, signals) === route;
+
+/** Lists each pod's scrape intervals, counting only one route's requests. With a null `route`, all are counted. */
 export const listScrapeIntervalsForRoute = (
   sample: Sample,
   signals: Signals,
   route: string | null,
 ): readonly PodInterval[] => {
-  const isOnRoute = (series: Series): boolean => route === null || getSeriesRoute(series, signals) === route;
-  const own = mapSampleSeries(withAppPodNames(sample, signals), (each) =>
-    isOnRoute(each) ? each : withZeroValues(each),
+  const routeSample = mapSampleSeries(withAppPodNames(sample, signals), (series) =>
+    isOnRoute(series, signals, route) ? series : withZeroValues(series),
   );
-  return listPodIntervals(own, null);
+  return listPodIntervals(routeSample, null);
 };
 
-interface PodWindow {
+export interface PodWindow {
   readonly durationMs: Ms;
   readonly scrapeCount: number;
   readonly requests: number;
 }
 
-export const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms): readonly PodWindow[] =>
-  groupByPod(intervals).flatMap((own) => {
-    const windows: PodWindow[] = [];
-    let [durationMs, scrapeCount, requests] = [0, 0, 0];
-    for (const { from, to, requests: added } of own) {
-      [durationMs, scrapeCount, requests] = [durationMs + to - from, scrapeCount + 1, requests + added];
+const EMPTY_WINDOW: PodWindow = { durationMs: 0, scrapeCount: 0, requests: 0 };
+
+/** Merges each pod's consecutive intervals into windows of at least `minMs`. A shorter remainder is dropped. */
+export const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms): readonly PodWindow[] => {
+  const windows: PodWindow[] = [];
+  for (const podIntervals of groupByPod(intervals)) {
+    let window = EMPTY_WINDOW;
+    for (const { from, to, requests } of podIntervals) {
+      const durationMs = window.durationMs + to - from;
+      window = { durationMs, scrapeCount: window.scrapeCount + 1, requests: window.requests + requests };
       if (durationMs < minMs) continue;
-      windows.push({ durationMs, scrapeCount, requests });
-      [durationMs, scrapeCount, requests] = [0, 0, 0];
+      windows.push(window);
+      window = EMPTY_WINDOW;
     }
-    return windows;
-  });
+  }
+  return windows;
+};
 
 export const withoutStartupProbes = (probes: readonly CountedProbe[]): readonly CountedProbe[] =>
   probes.filter(({ isStartup }) => !isStartup);
@@ -77,16 +85,18 @@ export const withoutStartupProbes = (probes: readonly CountedProbe[]): readonly 
 export const doRequestsAlwaysCoverProbes = (
   intervals: readonly PodInterval[],
   probes: readonly CountedProbe[],
-  perScrape: number,
-): boolean =>
-  [0, PROBE_WINDOW_MS].every((minMs) => {
-    const windows = mergeIntervalsIntoWindows(intervals, minMs);
-    const countExpectedProbes = ({ durationMs, scrapeCount }: PodWindow): number =>
-      scrapeCount * perScrape +
-      sumBy(withoutStartupProbes(probes), ({ intervalMs }) => Math.floor(durationMs / intervalMs - 0.05));
-    const shortWindows = windows.filter((window) => window.requests < countExpectedProbes(window));
-    return shortWindows.length <= MAX_SHORT_WINDOW_SHARE * windows.length;
-  });
+  requestsPerScrape: number,
+): boolean => {
+  // A probe that is due in the last 5% of its period may fall just outside the window.
+  const countCertainProbes = (durationMs: Ms): number =>
+    sumBy(withoutStartupProbes(probes), ({ intervalMs }) => Math.floor(durationMs / intervalMs - 0.05));
+  const isShort = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
+    requests < scrapeCount * requestsPerScrape + countCertainProbes(durationMs);
+  const areRarelyShort = (windows: readonly PodWindow[]): boolean =>
+    windows.filter(isShort).length <= MAX_SHORT_WINDOW_SHARE * windows.length;
+  const singleScrapes = mergeIntervalsIntoWindows(intervals, 0);
+  return areRarelyShort(singleScrapes) && areRarelyShort(mergeIntervalsIntoWindows(intervals, PROBE_WINDOW_MS));
+};
 
 /**
  * Returns the pod template's probes that the app counts as requests. Without history, all of them are assumed to be
@@ -96,13 +106,14 @@ export const selectProbesCountedByApp = (
   history: Sample | null,
   signals: Signals,
   probes: readonly CountedProbe[],
-): CountedProbe[] =>
-  [...Map.groupBy(probes, ({ route }) => route)].flatMap(([route, routeProbes]) =>
-    history === null ||
-    doRequestsAlwaysCoverProbes(listScrapeIntervalsForRoute(history, signals, route), routeProbes, 0)
-      ? routeProbes
-      : [],
-  );
+): CountedProbe[] => {
+  const counted: CountedProbe[] = [];
+  for (const [route, routeProbes] of Map.groupBy(probes, (probe) => probe.route)) {
+    const intervals = history === null ? [] : listScrapeIntervalsForRoute(history, signals, route);
+    if (doRequestsAlwaysCoverProbes(intervals, routeProbes, 0)) counted.push(...routeProbes);
+  }
+  return counted;
+};
 
 /** With this multiple of the probes' requests, the users alone would cover the probes in every window. */
 const BUSY_MULTIPLE_OF_PROBES = 3;
@@ -130,29 +141,30 @@ export const detectWhetherScrapesAreCounted = (
   signals: Signals,
   route: string | null = null,
 ): Pick<Signals, 'scrapeCounting' | 'areScrapesAssumed'> => {
+  if (history === null) return { scrapeCounting: 'maybe' };
   // Other routes are dropped, not zeroed. A scrape is counted after its response, so its series begins one scrape late.
-  const routeHistory =
-    history &&
-    mapSampleSeries(history, (series) =>
-      route === null || getSeriesRoute(series, signals) === route ? series : { ...series, points: [] },
-    );
-  const intervals = routeHistory === null ? [] : listScrapeIntervalsForRoute(routeHistory, signals, null);
-  const probes = signals.probes.filter((probe) => route === null || probe.route === route);
+  const routeHistory = mapSampleSeries(history, (series) =>
+    isOnRoute(series, signals, route) ? series : { ...series, points: [] },
+  );
+  const intervals = listScrapeIntervalsForRoute(routeHistory, signals, null);
   if (intervals.length === 0) return { scrapeCounting: 'maybe' };
-  const estimateProbeCount = (ms: Ms): number =>
-    withoutStartupProbes(probes).reduce((sum, { intervalMs }) => sum + ms / intervalMs, 0);
-  const nonProbeRequestsPerScrape =
-    sumBy(intervals, ({ from, to, requests }) => requests - estimateProbeCount(to - from)) / intervals.length;
-  const areScrapesInfrequent = intervals.every(({ from, to }) => to - from >= 5_000);
+  const probes = withoutStartupProbes(signals.probes).filter((probe) => route === null || probe.route === route);
+  if (!doRequestsAlwaysCoverProbes(intervals, probes, 1)) return { scrapeCounting: 'not-counted' };
+
+  const withoutProbes = (requests: number, ms: Ms): number =>
+    requests - sumBy(probes, ({ intervalMs }) => ms / intervalMs);
+  const meanPerScrape =
+    sumBy(intervals, ({ from, to, requests }) => withoutProbes(requests, to - from)) / intervals.length;
+  if (Math.abs(meanPerScrape - 1) < 0.1) return { scrapeCounting: 'counted' };
   // One burst, such as a few requests by hand, spoils the mean, but leaves the other windows with nothing but scrapes.
   const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
-  const idleWindows = windows.filter(
-    ({ durationMs, scrapeCount, requests }) => Math.abs(requests - estimateProbeCount(durationMs) - scrapeCount) < 1,
-  );
-  if (!doRequestsAlwaysCoverProbes(intervals, probes, 1)) return { scrapeCounting: 'not-counted' };
-  if (idleWindows.length > MIN_IDLE_WINDOW_SHARE * windows.length || Math.abs(nonProbeRequestsPerScrape - 1) < 0.1)
+  const hasOnlyScrapes = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
+    Math.abs(withoutProbes(requests, durationMs) - scrapeCount) < 1;
+  if (windows.filter(hasOnlyScrapes).length > MIN_IDLE_WINDOW_SHARE * windows.length)
     return { scrapeCounting: 'counted' };
-  const isBusy = nonProbeRequestsPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent;
+
+  const areScrapesInfrequent = intervals.every(({ from, to }) => to - from >= 5_000);
+  const isBusy = meanPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent;
   return isBusy ? { scrapeCounting: 'counted', areScrapesAssumed: true } : { scrapeCounting: 'not-counted' };
 };
 
@@ -165,21 +177,26 @@ const getTotalIncrease = ({ points }: Series): number => (points.at(-1)?.[1] ?? 
 const estimateHealthProbesPerScrape = (
   { points }: Series,
   probes: readonly CountedProbe[],
-  perScrape: number,
+  requestsPerScrape: number,
 ): ReadonlyMap<Ms, number> => {
   const probesByTime = new Map<Ms, number>();
-  let debt = probes.length;
+  // Probes that were due but not counted are expected in the next interval, up to two of each.
+  let overdue = probes.length;
   for (const [index, [at, value]] of points.entries()) {
-    const [from = at, before = value] = points[index - 1] ?? [];
-    const expectedProbes =
-      debt + probes.reduce((sum, { intervalMs }) => sum + (at - from) / intervalMs, index === 0 ? 0 : perScrape);
-    const probeCount = Math.max(0, Math.min(Math.floor(expectedProbes), value - before));
+    const previous = points[index - 1];
+    if (previous === undefined) continue;
+    const [previousAt, previousValue] = previous;
+    let newlyDue = requestsPerScrape;
+    for (const { intervalMs } of probes) newlyDue += (at - previousAt) / intervalMs;
+    const due = overdue + newlyDue;
+    const probeCount = Math.max(0, Math.min(Math.floor(due), value - previousValue));
     probesByTime.set(at, probeCount);
-    debt = Math.min(2 * probes.length, expectedProbes - probeCount);
+    overdue = Math.min(2 * probes.length, due - probeCount);
   }
   return probesByTime;
 };
 
+/** Lowers each point of a counter by all probes so far. That sum starts again when the counter is reset. */
 const subtractProbesFromSeries = <AnySeries extends Series | BucketSeries>(
   series: AnySeries,
   probesByTime: ReadonlyMap<Ms, number>,
@@ -193,31 +210,31 @@ const subtractProbesFromSeries = <AnySeries extends Series | BucketSeries>(
   return { ...series, points };
 };
 
-/**
- * Reduces stable's history to user requests. Probes are subtracted from each pod's busiest series, which is the one
- * with its successes.
- */
+/** Subtracts one route's probes from each pod's busiest series on it, which is the one with its successes. */
+const subtractProbesOfRoute = (sample: Sample, signals: Signals, route: string | null): Sample => {
+  const probes = withoutStartupProbes(signals.probes).filter((probe) => probe.route === route);
+  const requestsPerScrape = route === null && signals.scrapeCounting === 'counted' ? 1 : 0;
+  if (probes.length === 0 && requestsPerScrape === 0) return sample;
+
+  const routeSeries = listRequestSeries(sample).filter((series) => isOnRoute(series, signals, route));
+  const probesBySeries = new Map<string, ReadonlyMap<Ms, number>>();
+  for (const podSeries of groupByPod(routeSeries)) {
+    const [busiest] = podSeries.sort((a, b) => getTotalIncrease(b) - getTotalIncrease(a));
+    if (busiest) probesBySeries.set(busiest.id, estimateHealthProbesPerScrape(busiest, probes, requestsPerScrape));
+  }
+  return mapSampleSeries(sample, (series) =>
+    subtractProbesFromSeries(series, probesBySeries.get(series.id) ?? new Map()),
+  );
+};
+
+/** Reduces stable's history to user requests. */
 export const withoutProbesInHistory = (history: Sample, signals: Signals | undefined): Sample => {
   if (!isPresetCheckEnabled(signals, 'exclude-probes')) return history;
   let sample = mapSampleSeries(withAppPodNames(history, signals), (series) =>
     isProbeRoute(getSeriesRoute(series, signals)) ? withZeroValues(series) : series,
   );
-  for (const route of new Set([...signals.probes.map((probe) => probe.route), null])) {
-    const probes = withoutStartupProbes(signals.probes).filter((probe) => probe.route === route);
-    const perScrape = route === null && signals.scrapeCounting === 'counted' ? 1 : 0;
-    const candidates = listRequestSeries(sample).filter(
-      (series) => route === null || getSeriesRoute(series, signals) === route,
-    );
-    const busiest = groupByPod(candidates).flatMap((podSeries) =>
-      podSeries.sort((a, b) => getTotalIncrease(b) - getTotalIncrease(a)).slice(0, 1),
-    );
-    const probesBySeries = new Map(
-      busiest.map((series) => [series.id, estimateHealthProbesPerScrape(series, probes, perScrape)]),
-    );
-    if (probes.length + perScrape > 0)
-      sample = mapSampleSeries(sample, (series) =>
-        subtractProbesFromSeries(series, probesBySeries.get(series.id) ?? new Map()),
-      );
-  }
+  // The null route stands for scrapes, and for probes that may be counted on any route.
+  const routes = new Set([...signals.probes.map(({ route }) => route), null]);
+  for (const route of routes) sample = subtractProbesOfRoute(sample, signals, route);
   return sample;
 };

@@ -21,9 +21,7 @@ export interface EvidenceSettings {
   readonly stepCount: number;
   /** The version under test may fail this many times as often as the reference version. */
   readonly tolerance: number;
-  /**
-   * The dispersion factor, which is roughly the size of a burst of failures. Log-likelihood ratios are divided by it.
-   */
+  /** The dispersion factor, roughly the size of a burst of failures. Log-likelihood ratios are divided by it. */
   readonly dispersion: number;
   readonly ceiling: number | null;
   readonly floor: number | null;
@@ -97,53 +95,62 @@ export const updateEvidence = (
   observation: EvidenceObservation,
   settings: EvidenceSettings,
 ): Evidence => {
-  const [subject, reference] = [sanitiseCounts(observation.subject), sanitiseCounts(observation.reference)];
+  const subject = sanitiseCounts(observation.subject);
+  const reference = sanitiseCounts(observation.reference);
   const { step, referenceUpperLimit = null } = observation;
-  const { tolerance, dispersion, ceiling, floor } = settings;
-  let logRatios = computeTwoSampleLogRatios(subject, reference, settings);
-  let upperBounds = computeUpperBoundLogRatios(subject, reference, dispersion);
-  let difference = compareErrorRates(subject, reference);
-  if (referenceUpperLimit !== null) {
-    logRatios = computeOneSampleLogRatios(subject, tolerance * referenceUpperLimit, dispersion);
-    upperBounds = createZeroArray(UPPER_BOUND_MULTIPLES);
-    // `referenceUpperLimit` allows for bursts of failures, but the backstop must not.
-    difference = compareErrorRateWithLimit(subject, computeFailureRatioUpperLimit(evidence.reference, 1));
-  }
-
-  // Each step starts a test of its own. A step beyond the planned ones would have no weight in the evidence score.
-  const starts = [...evidence.starts];
-  if (!starts.some(({ startStep }) => startStep === step) && starts.length < Math.max(1, settings.stepCount))
-    starts.push({
-      startStep: step,
-      logRatios: [],
-      testedCounts: ZERO_COUNTS,
-      referenceCounts: ZERO_COUNTS,
-      riskDifference: NO_DIFFERENCE,
-    });
-  const updateLimitTest = (logs: readonly number[], limit: number | null): readonly number[] =>
-    limit === null
-      ? []
-      : addLogRatios(
-          logs,
-          starts.flatMap(() => computeOneSampleLogRatios(subject, limit, dispersion)),
-        );
+  const added =
+    referenceUpperLimit === null
+      ? compareWithReference(subject, reference, settings)
+      : compareWithUpperLimit(subject, referenceUpperLimit, evidence.reference, settings);
+  const starts = withTestOfStep(evidence.starts, step, settings.stepCount).map((start) => ({
+    startStep: start.startStep,
+    logRatios: addLogRatios(start.logRatios, added.logRatios),
+    testedCounts: addRequestCounts(start.testedCounts, subject),
+    referenceCounts: addRequestCounts(start.referenceCounts, reference),
+    riskDifference: addRiskDifference(added.riskDifference, start.riskDifference),
+  }));
+  // The tests against a user's limit are stored in one list, with one block of log ratios for each start.
+  const updateLimitTests = (logs: readonly number[], limit: number | null): readonly number[] => {
+    if (limit === null) return [];
+    const block = computeOneSampleLogRatios(subject, limit, settings.dispersion);
+    const blocks = starts.flatMap(() => block);
+    return addLogRatios(logs, blocks);
+  };
   return {
-    starts: starts.map(
-      (start): EvidenceStart => ({
-        startStep: start.startStep,
-        logRatios: addLogRatios(start.logRatios, logRatios),
-        testedCounts: addRequestCounts(start.testedCounts, subject),
-        referenceCounts: addRequestCounts(start.referenceCounts, reference),
-        riskDifference: addRiskDifference(difference, start.riskDifference),
-      }),
-    ),
-    ceilingLogRatios: updateLimitTest(evidence.ceilingLogRatios, ceiling),
-    floorLogRatios: updateLimitTest(evidence.floorLogRatios, floor),
-    upperBoundLogRatios: addLogRatios(evidence.upperBoundLogRatios, upperBounds),
+    starts,
+    ceilingLogRatios: updateLimitTests(evidence.ceilingLogRatios, settings.ceiling),
+    floorLogRatios: updateLimitTests(evidence.floorLogRatios, settings.floor),
+    upperBoundLogRatios: addLogRatios(evidence.upperBoundLogRatios, added.upperBoundLogRatios),
     subject: addRequestCounts(evidence.subject, subject),
     reference: addRequestCounts(evidence.reference, reference),
   };
 };
+
+/** Each step starts a test of its own. A step beyond the planned ones would have no weight in the evidence score. */
+const withTestOfStep = (starts: Evidence['starts'], step: number, stepCount: number): Evidence['starts'] => {
+  if (starts.some(({ startStep }) => startStep === step) || starts.length >= Math.max(1, stepCount)) return starts;
+  const noCounts = { testedCounts: ZERO_COUNTS, referenceCounts: ZERO_COUNTS, riskDifference: NO_DIFFERENCE };
+  return [...starts, { startStep: step, logRatios: [], ...noCounts }];
+};
+
+const compareWithReference = (subject: RequestCounts, reference: RequestCounts, settings: EvidenceSettings) => ({
+  logRatios: computeTwoSampleLogRatios(subject, reference, settings),
+  upperBoundLogRatios: computeUpperBoundLogRatios(subject, reference, settings.dispersion),
+  riskDifference: compareErrorRates(subject, reference),
+});
+
+/** Compares a version that has all traffic with the upper limit of the other version's earlier failure ratio. */
+const compareWithUpperLimit = (
+  subject: RequestCounts,
+  upperLimit: number,
+  earlierReference: RequestCounts,
+  { tolerance, dispersion }: EvidenceSettings,
+) => ({
+  logRatios: computeOneSampleLogRatios(subject, tolerance * upperLimit, dispersion),
+  upperBoundLogRatios: createZeroArray(UPPER_BOUND_MULTIPLES),
+  // `upperLimit` allows for bursts of failures, but the backstop must not.
+  riskDifference: compareErrorRateWithLimit(subject, computeFailureRatioUpperLimit(earlierReference, 1)),
+});
 
 const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): readonly number[] =>
   logRatios.map((logRatio, index) => (logs[index] ?? 0) + logRatio);
@@ -160,12 +167,11 @@ const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): re
 const computeTwoSampleLogRatios = (
   subject: RequestCounts,
   reference: RequestCounts,
-  settings: EvidenceSettings,
+  { tolerance, dispersion }: EvidenceSettings,
 ): number[] => {
-  const { tolerance, dispersion } = settings;
-  const base = scoreFailureSplit(subject, reference, tolerance);
+  const atTolerance = scoreFailureSplit(subject, reference, tolerance);
   return ALTERNATIVE_RATIOS.map(
-    (ratio) => (scoreFailureSplit(subject, reference, tolerance * ratio) - base) / dispersion,
+    (ratio) => (scoreFailureSplit(subject, reference, tolerance * ratio) - atTolerance) / dispersion,
   );
 };
 
@@ -271,8 +277,9 @@ export const findStepWithStrongestEvidence = (
 ): EvidenceStart | null => {
   const { starts, ceilingLogRatios } = evidence;
   const { failures } = evidence.subject;
-  const withAllFailures = starts.findLast(({ testedCounts }) => failures > 0 && testedCounts.failures === failures);
-  if (withAllFailures !== undefined && withAllFailures !== starts[0]) return withAllFailures;
+  // The last test that has seen every failure began in the step of the first one.
+  const ofFirstFailure = starts.findLast(({ testedCounts }) => failures > 0 && testedCounts.failures === failures);
+  if (ofFirstFailure !== undefined && ofFirstFailure !== starts[0]) return ofFirstFailure;
   const logs = against === 'ceiling' ? splitLogRatiosByStep(ceilingLogRatios) : starts.map((start) => start.logRatios);
   const contributions = logs.map((startLogs, index) => getStepWeight(index, steps) * mixLikelihoodRatios(startLogs));
   return starts[contributions.indexOf(Math.max(...contributions))] ?? null;

@@ -28,38 +28,37 @@ const shiftShare = (share: number, requests: number, standardErrors: number): nu
   return Math.max(share > 0 ? MIN_SEEN_SHARE : 0, Math.sin(Math.max(0, Math.min(Math.PI / 2, angle))) ** 2);
 };
 
-/** Returns both ends of the range in which the query's value would lie with unlimited requests. */
-const estimateValueRange = (formula: QueryFormula, counts: RouteCounts, standardErrors: number): readonly number[] => {
+/**
+ * Returns the range in which the query's value would lie with unlimited requests. With too few requests, both ends are
+ * NaN, which is beyond no threshold.
+ */
+const estimateValueRange = (formula: QueryFormula, counts: RouteCounts, standardErrors: number) => {
   const requests = sumOverRoutes(counts, REQUESTS_KEY);
+  if (requests < MIN_REQUESTS) return { low: Number.NaN, high: Number.NaN };
   const shiftStatistic = (shift: number): number => {
     if (formula.statistic === 'quantile')
       return computeHistogramQuantile(counts, shiftShare(formula.rank ?? 1, requests, shift));
     const statistic = computeStatistic(formula, counts);
     // The standard deviation of latency is taken to equal its mean.
-    return formula.statistic === 'mean'
-      ? statistic * Math.exp(shift / Math.sqrt(requests))
-      : shiftShare(statistic, requests, shift);
+    if (formula.statistic === 'mean') return statistic * Math.exp(shift / Math.sqrt(requests));
+    return shiftShare(statistic, requests, shift);
   };
-  if (requests < MIN_REQUESTS) return [Number.NaN];
-  return [-standardErrors, standardErrors].map((shift) => scaleStatistic(formula, shiftStatistic(shift)));
+  const ends = [-standardErrors, standardErrors].map((shift) => scaleStatistic(formula, shiftStatistic(shift)));
+  return { low: Math.min(...ends), high: Math.max(...ends) };
 };
 
-const isCertainlyBeyondReference = (gate: RecognisedGate, { subject, reference }: ComparedCounts): boolean => {
-  const values = estimateValueRange(gate.formula, subject, STANDARD_ERRORS_PER_VERSION);
-  const references = estimateValueRange(gate.formula, reference, STANDARD_ERRORS_PER_VERSION);
-  return (
-    (gate.maxIncrease !== null && Math.min(...values) > Math.max(...references) * (1 + gate.maxIncrease)) ||
-    (gate.maxDecrease !== undefined && Math.max(...values) < Math.min(...references) * (1 - gate.maxDecrease))
-  );
+const isCertainlyBeyondReference = (gate: RecognisedGate, counts: ComparedCounts): boolean => {
+  const subject = estimateValueRange(gate.formula, counts.subject, STANDARD_ERRORS_PER_VERSION);
+  const reference = estimateValueRange(gate.formula, counts.reference, STANDARD_ERRORS_PER_VERSION);
+  if (gate.maxIncrease !== null && subject.low > reference.high * (1 + gate.maxIncrease)) return true;
+  return gate.maxDecrease !== undefined && subject.high < reference.low * (1 - gate.maxDecrease);
 };
 
 export const isBreachCertain = (gate: RecognisedGate, counts: ComparedCounts): boolean => {
-  const values = estimateValueRange(gate.formula, counts.subject, STANDARD_ERRORS);
-  return (
-    (gate.max !== null && Math.min(...values) > gate.max) ||
-    (gate.min !== null && Math.max(...values) < gate.min) ||
-    isCertainlyBeyondReference(gate, counts)
-  );
+  const { low, high } = estimateValueRange(gate.formula, counts.subject, STANDARD_ERRORS);
+  if (gate.max !== null && low > gate.max) return true;
+  if (gate.min !== null && high < gate.min) return true;
+  return isCertainlyBeyondReference(gate, counts);
 };
 
 /** True if chance cannot explain the difference between the versions, however small it is. */

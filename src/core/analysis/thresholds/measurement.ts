@@ -14,6 +14,7 @@ import {
   type SampleLookup,
 } from '../counting/metric-state.ts';
 import { addMeasurementToTimeline } from '../counting/timeline.ts';
+import { buildVerdict } from '../questions/answer.ts';
 import { isRelativeTotal, meetsProratedMinimum, parseMetricPromql, preferShortenedRangeSample } from './query-range.ts';
 import {
   analyseThresholdMetric,
@@ -25,7 +26,7 @@ import { computeReferenceScale } from './totals.ts';
 
 /**
  * Selects which result of a `query` metric to analyse: the one for its full time range, or the one for a range that
- * excludes older data. The shortened range is preferred for the canary.
+ * excludes older data. The shortened range is preferred for the canary, and for a total that is scaled to the weight.
  *
  * The updated stable has had traffic for only seconds, in which a good version may miss a threshold meant for minutes.
  * Its shortened range is therefore used only if the full range, which includes the old version, fails.
@@ -35,6 +36,7 @@ const selectSampleToAnalyse = (
   sample: Sample | undefined,
   reference: number | null,
 ): Sample | undefined => {
+  if (isRelativeTotal(spec)) return preferShortenedRangeSample(sample);
   const isStableValue = sample?.version === 'stable' && sample.kind === 'value';
   if (isStableValue && checkThresholds(spec, sample.value, reference).kind !== 'failed') return sample;
   return preferShortenedRangeSample(sample);
@@ -53,10 +55,10 @@ const recordMissingValue = (
 ): MetricState => {
   const withoutData = markMetricWithoutData(rollout, metric, reason, now);
   if (spec.onNoData !== 'ignore' || metric.verdict.kind !== 'held') return withoutData;
-  const verdict = { kind: 'pending', evidenceScore: null, explanation: reason } as const;
-  return { ...withoutData, lastValues: { canary: null, stable: null }, verdict };
+  return { ...withoutData, lastValues: { canary: null, stable: null }, verdict: buildVerdict('pending', reason) };
 };
 
+/** Checks one poll's value against the thresholds, and returns the metric with its new verdict or its lack of data. */
 export const recordQueryMeasurement = (
   rollout: Rollout,
   metric: MetricState,
@@ -66,42 +68,59 @@ export const recordQueryMeasurement = (
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
   const other = getOtherVersion(subject);
+  const hasOtherTraffic = hasNonZeroWeight(rollout, other);
   const reference = preferShortenedRangeSample(getSample(other));
-  const hasReference = hasNonZeroWeight(rollout, other);
-  const referenceValue = reference?.kind === 'value' && hasReference ? reference.value : null;
-  const sample = isRelativeTotal(spec)
-    ? preferShortenedRangeSample(getSample(subject))
-    : selectSampleToAnalyse(spec, getSample(subject), referenceValue);
-  const problem = describeUnusableSample(sample, subject) ?? `no value for ${subject}`;
-  if (sample?.kind !== 'value') return recordMissingValue(rollout, metric, spec, problem, now);
+  const referenceValue = reference?.kind === 'value' && hasOtherTraffic ? reference.value : null;
+  const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
+  if (sample?.kind !== 'value') {
+    const reason = describeUnusableSample(sample, subject) ?? `no value for ${subject}`;
+    return recordMissingValue(rollout, metric, spec, reason, now);
+  }
+
   const { value } = sample;
+  const scope = getQueryScope(spec, metric);
+  const lastValues =
+    scope === 'per-version'
+      ? { ...metric.lastValues, [subject]: value, [other]: referenceValue }
+      : { canary: scope === 'without-canary' ? null : value, stable: value };
+  const recordNoData = (reason: string) => markMetricWithoutData(rollout, { ...metric, lastValues }, reason, now);
+
   const isRangeShortened = sample !== getSample(subject);
   const limits = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now) ? { ...spec, min: null } : spec;
-  const compared = hasRelativeThreshold(spec) && !spec.isSameForBothVersions ? parseMetricPromql(spec) : null;
-  const scale = computeReferenceScale(rollout, spec.name, compared, value, referenceValue ?? 0);
+  const comparedQuery = hasRelativeThreshold(spec) && !spec.isSameForBothVersions ? parseMetricPromql(spec) : null;
+  const scale = computeReferenceScale(rollout, spec.name, comparedQuery, value, referenceValue ?? 0);
   const result = checkThresholds(limits, value, referenceValue, subject, scale);
-  const scope = getQueryScope(spec, metric);
-  let lastValues = { ...metric.lastValues, [subject]: value, [other]: referenceValue };
-  if (scope !== 'per-version') lastValues = { canary: scope === 'without-canary' ? null : value, stable: value };
   // Only the absolute thresholds apply to a version with all traffic, and to the updated stable without a reference.
-  if (result.kind === 'unknown' && subject === 'canary' && hasReference) {
-    const key = spec.maxDecrease === undefined ? 'max-increase' : 'max-decrease';
-    const advice = key === 'max-increase' && referenceValue !== null ? '; add `max`' : '';
-    const reason = `\`${key}\` needs a value above zero for stable${advice}`;
-    return markMetricWithoutData(rollout, { ...metric, lastValues }, reason, now);
-  }
-  const isFailed = result.kind === 'failed';
-  const inheritedFailure =
-    isFailed && subject === 'stable' && !isRangeShortened ? explainBreachCausedByOldVersion(rollout, spec, now) : null;
-  if (inheritedFailure !== null)
-    return markMetricWithoutData(rollout, { ...metric, lastValues }, inheritedFailure, now);
+  if (result.kind === 'unknown' && subject === 'canary' && hasOtherTraffic)
+    return recordNoData(describeMissingReference(spec, referenceValue));
+  if (result.kind !== 'failed') return countMeasurement(metric, spec, lastValues, null, now);
 
+  const mayIncludeOldVersion = subject === 'stable' && !isRangeShortened;
+  const excuse = mayIncludeOldVersion ? explainBreachCausedByOldVersion(rollout, spec, now) : null;
+  if (excuse !== null) return recordNoData(excuse);
+  const failure = `${scope === 'per-version' ? subject : 'the'} value ${result.why}`;
+  return countMeasurement(metric, spec, lastValues, failure, now);
+};
+
+const describeMissingReference = ({ maxDecrease }: PlannedQuery, referenceValue: number | null): string => {
+  if (maxDecrease !== undefined) return '`max-decrease` needs a value above zero for stable';
+  return `\`max-increase\` needs a value above zero for stable${referenceValue === null ? '' : '; add `max`'}`;
+};
+
+/** Adds a measurement to the metric's counts and timeline. `failure` says why it failed, and is null if it passed. */
+const countMeasurement = (
+  metric: MetricState,
+  spec: PlannedQuery,
+  lastValues: MetricState['lastValues'],
+  failure: string | null,
+  now: Ms,
+): MetricState => {
+  const newFailures = failure === null ? 0 : 1;
   const counts = {
     measurementsInStep: metric.measurementsInStep + 1,
-    failedInStep: metric.failedInStep + Number(isFailed),
-    failedInRollout: metric.failedInRollout + Number(isFailed),
+    failedInStep: metric.failedInStep + newFailures,
+    failedInRollout: metric.failedInRollout + newFailures,
   };
-  const failure = isFailed ? `${scope === 'per-version' ? subject : 'the'} value ${result.why}` : null;
   const verdict = analyseThresholdMetric(spec, counts, failure);
   const timeline = addMeasurementToTimeline(spec, metric, lastValues, now);
   return { ...metric, ...counts, lastValues, verdict, timeline, noDataSince: null, noDataReason: null, sampledAt: now };

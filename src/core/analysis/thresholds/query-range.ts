@@ -35,14 +35,17 @@ const listFixedRanges = (spec: PlannedQuery): readonly RangeSelector[] =>
 
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
 const findEarliestQueryRangeStart = (rollout: Rollout, spec: PlannedQuery, version: VersionRole): Ms | null => {
+  const { plan, stage, record, analysis } = rollout;
   const expression = parseMetricPromql(spec);
   const rangeSelectors = listFixedRanges(spec);
   if (comparesDifferentRanges(expression)) return null;
-  if (isRelativeTotal(spec) && rollout.plan.controller === undefined) return rollout.stage.verifiedAt;
-  if (version === 'canary') return findLastControlEnd(rollout.analysis) ?? rollout.record.startedAt;
-  if (getVersionUnderTest(rollout) === 'stable')
-    return rangeSelectors.every(isCounterRange) ? rollout.stage.since : null;
-  return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? rollout.record.startedAt : null;
+  if (isRelativeTotal(spec) && plan.controller === undefined) return stage.verifiedAt;
+  // Earlier series of the canary belong to a control or to another release.
+  if (version === 'canary') return findLastControlEnd(analysis) ?? record.startedAt;
+  const isStableUpdated = getVersionUnderTest(rollout) === 'stable';
+  if (isStableUpdated) return rangeSelectors.every(isCounterRange) ? stage.since : null;
+  // An average that the canary is compared with must not include an incident from before the canary existed.
+  return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? record.startedAt : null;
 };
 
 /**
@@ -60,10 +63,12 @@ export const shortenQueryRanges = (
   const seconds = Math.max(1, Math.floor((now - periodStart) / 1_000));
   const tooLongRanges = listFixedRanges(spec).filter(({ durationMs }) => durationMs >= (seconds + 1) * 1_000);
   if (tooLongRanges.length === 0) return null;
-  const query = tooLongRanges.reduceRight(
-    (text, { durationOffsets: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,
-    spec.query,
-  );
+  // The last range is replaced first, so that the offsets of the others stay valid.
+  let { query } = spec;
+  for (const { durationOffsets } of tooLongRanges.toReversed()) {
+    const [from, to] = durationOffsets;
+    query = `${query.slice(0, from)}${seconds}s${query.slice(to)}`;
+  }
   const earlierSelectors = tooLongRanges.map(
     ({ selector, durationMs }) => `${selector}[${Math.floor(durationMs / 1_000) - seconds}s]`,
   );
@@ -87,15 +92,13 @@ export const meetsProratedMinimum = (
   const rangeSelectors = listCanaryOrStableRangeSelectors(expression);
   if (rangeSelectors.length === 0 || !isProportionalToEventCount(expression)) return false;
   const shortestRangeMs = Math.min(...rangeSelectors.map(({ durationMs }) => durationMs));
-  if (getVersionUnderTest(rollout) === 'canary')
-    return (
-      rangeSelectors.every(({ functionName }) => functionName === 'rate') &&
-      value >= spec.min * computeQueryRangeShareWithCanaryData(rollout, shortestRangeMs, isShortened, now)
-    );
-  const isRate = rangeSelectors.every(
-    ({ functionName }) => functionName === 'irate' || (functionName === 'rate' && isShortened),
-  );
-  const rangeShare = isRate ? 1 : computeElapsedShareOfQueryRange(now - rollout.stage.since, shortestRangeMs);
+  const functionNames = rangeSelectors.map(({ functionName }) => functionName);
+  if (getVersionUnderTest(rollout) === 'canary') {
+    if (functionNames.some((name) => name !== 'rate')) return false;
+    return value >= spec.min * computeQueryRangeShareWithCanaryData(rollout, shortestRangeMs, isShortened, now);
+  }
+  const isCurrentRate = functionNames.every((name) => name === 'irate' || (name === 'rate' && isShortened));
+  const rangeShare = isCurrentRate ? 1 : computeElapsedShareOfQueryRange(now - rollout.stage.since, shortestRangeMs);
   const trafficShare = 1 - rollout.traffic.desired.canary / ALL_TRAFFIC;
   return value >= spec.min * rangeShare * trafficShare;
 };
@@ -109,14 +112,16 @@ const computeElapsedShareOfQueryRange = (elapsed: Ms, range: Ms): number =>
  */
 const computeQueryRangeShareWithCanaryData = (
   { analysis, traffic, plan, record }: Rollout,
-  range: Ms,
+  writtenRangeMs: Ms,
   isShortened: boolean,
   now: Ms,
 ): number => {
   const startedAt = findLastControlEnd(analysis) ?? record.startedAt;
-  const elapsed = now - Math.max(traffic.firstTrafficAt ?? 0, startedAt);
-  const scrapedMs = Math.max(elapsed / 2, elapsed - plan.timings.minWindowMs / 2);
-  return computeElapsedShareOfQueryRange(scrapedMs, isShortened ? Math.min(range, now - startedAt) : range);
+  const rangeMs = isShortened ? Math.min(writtenRangeMs, now - startedAt) : writtenRangeMs;
+  const trafficMs = now - Math.max(traffic.firstTrafficAt ?? 0, startedAt);
+  // Up to a scrape interval is missing at each end. The shortest window is four intervals long.
+  const unscrapedMs = plan.timings.minWindowMs / 2;
+  return computeElapsedShareOfQueryRange(Math.max(trafficMs / 2, trafficMs - unscrapedMs), rangeMs);
 };
 
 /** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */

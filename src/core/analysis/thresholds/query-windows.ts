@@ -33,20 +33,20 @@ export const getMinRateWindowMs = (plan: Plan): Ms => computeTimeForScrapes(plan
 const mustQueryWindowStayWithinStep = ({ steps, capabilities }: Plan, hold: HoldStep): boolean =>
   hold === 'return' || hold <= 0 || hold === steps.length - 1 || capabilities.splitUnit === 'pods';
 
+/** Returns the step's interval, up to the length of a full window. */
+const getAffordableWindowMs = ({ steps, timings }: Plan, hold: HoldStep): Ms =>
+  hold === 'return' ? 0 : Math.min(steps[hold]?.intervalMs ?? 0, timings.minWindowMs);
+
 /**
  * Returns how long a weight must be held before a query is first run: one scrape of each pod, or two for a rate over
  * the window. If the step's interval allows it, the query waits longer, because a fuller window is less noisy.
  */
 export const computeFirstQueryDelay = (plan: Plan, hold: HoldStep, query: string): Ms => {
-  const { minWindowMs } = plan.timings;
   const lookback = classifyQueryLookback(query);
-  if (lookback === 'range') return minWindowMs;
+  if (lookback === 'range') return plan.timings.minWindowMs;
   if (lookback === 'nothing') return computeTimeForScrapes(plan, 1);
-  const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
-  return Math.max(
-    computeTimeForScrapes(plan, mustQueryWindowStayWithinStep(plan, hold) ? 2 : 1),
-    Math.min(interval, minWindowMs),
-  );
+  const scrapeCount = mustQueryWindowStayWithinStep(plan, hold) ? 2 : 1;
+  return Math.max(computeTimeForScrapes(plan, scrapeCount), getAffordableWindowMs(plan, hold));
 };
 
 /** The scrapes that a new weight needs before a query can measure it. */
@@ -68,10 +68,9 @@ export const findScrapeRequirement = (plan: Plan, hold: HoldStep, query: string)
   if (lookback === 'range') return null;
   // A point from the moment when the weight was applied does not reflect that weight yet.
   if (lookback === 'nothing') return { pointsPerPod: 1, minHoldMs: INGESTION_DELAY_MS, isWindowWithinStep: false };
-  const isAlone = mustQueryWindowStayWithinStep(plan, hold);
-  const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
-  const leastMs = Math.max(INGESTION_DELAY_MS, Math.min(interval, plan.timings.minWindowMs));
-  return { pointsPerPod: isAlone ? 2 : 1, minHoldMs: leastMs, isWindowWithinStep: isAlone };
+  const isWindowWithinStep = mustQueryWindowStayWithinStep(plan, hold);
+  const minHoldMs = Math.max(INGESTION_DELAY_MS, getAffordableWindowMs(plan, hold));
+  return { pointsPerPod: isWindowWithinStep ? 2 : 1, minHoldMs, isWindowWithinStep };
 };
 
 const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: PlannedMetric): Ms =>

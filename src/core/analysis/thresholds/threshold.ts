@@ -40,22 +40,27 @@ export const checkThresholds = (
   if (min !== null && value < min) return fail(`is below the minimum of ${format(min)}`);
   if (!hasRelativeThreshold(gate)) return { kind: 'fine' };
   if (referenceValue === null) return { kind: 'unknown' };
-  if (referenceValue <= 0) {
-    const isIncreaseKnown = maxIncrease === null || max !== null || (referenceValue === 0 && value <= 0);
-    // If neither version sold anything, there is no proof that the canary can sell.
-    const isDecreaseKnown = maxDecrease === undefined || value > 0;
-    return { kind: isIncreaseKnown && isDecreaseKnown ? 'fine' : 'unknown' };
-  }
+  if (referenceValue <= 0) return { kind: canPassWithoutRatio(gate, value, referenceValue) ? 'fine' : 'unknown' };
 
-  const describeLimit = (limit: number, scale: number, change: string, share: number): string =>
-    `${format(limit)} (${formatVersionName(getOtherVersion(subject))}'s ${format(referenceValue)}${scale === 1 ? '' : ', scaled to the weight,'} ${change} ${formatNumber(share * 100, '%')})`;
+  const referenceText = `${formatVersionName(getOtherVersion(subject))}'s ${format(referenceValue)}`;
+  const describeReference = (scale: number): string =>
+    scale === 1 ? referenceText : `${referenceText}, scaled to the weight,`;
+  const formatShare = (share: number): string => formatNumber(share * 100, '%');
   const upperLimit = referenceValue * highestScale * (1 + (maxIncrease ?? 0));
   if (maxIncrease !== null && value > upperLimit)
-    return fail(`exceeds ${describeLimit(upperLimit, highestScale, 'plus', maxIncrease)}`);
+    return fail(`exceeds ${format(upperLimit)} (${describeReference(highestScale)} plus ${formatShare(maxIncrease)})`);
   const lowerLimit = referenceValue * lowestScale * (1 - (maxDecrease ?? 0));
   if (maxDecrease !== undefined && value < lowerLimit)
-    return fail(`is below ${describeLimit(lowerLimit, lowestScale, 'minus', maxDecrease)}`);
+    return fail(`is below ${format(lowerLimit)} (${describeReference(lowestScale)} minus ${formatShare(maxDecrease)})`);
   return { kind: 'fine' };
+};
+
+/** True if the relative thresholds need no ratio, which a reference value of zero or less cannot give. */
+const canPassWithoutRatio = (gate: QueryGate, value: number, referenceValue: number): boolean => {
+  const passesIncrease = gate.maxIncrease === null || gate.max !== null || (referenceValue === 0 && value <= 0);
+  // If neither version sold anything, there is no proof that the canary can sell.
+  const passesDecrease = gate.maxDecrease === undefined || value > 0;
+  return passesIncrease && passesDecrease;
 };
 
 /** False for a version at weight 0, whose value reflects only its health probes. */
@@ -107,12 +112,13 @@ const TERMINATION_GRACE_MS: Ms = 30_000;
  * happen because stable keeps its name across the update.
  */
 const explainOldVersionInQuery = ({ plan, stage }: Rollout, spec: PlannedQuery, now: Ms): string | null => {
-  const expression = parseMetricPromql(spec);
-  if (!isPromqlMetric(spec) || findPlaceholders(spec.query).some(({ name }) => name === 'pods')) return null;
+  if (!isPromqlMetric(spec)) return null;
+  const selectsCurrentPods = findPlaceholders(spec.query).some(({ name }) => name === 'pods');
+  if (selectsCurrentPods) return null;
   const lookback = classifyQueryLookback(spec.query);
-  const selectors = listExpressionSelectors(expression);
-  const isRecorded = selectors.some(({ metric }) => RECORDING_RULE_RANGE_PATTERN.test(metric ?? ''));
-  if (lookback === 'range' || isRecorded)
+  const selectors = listExpressionSelectors(parseMetricPromql(spec));
+  const hasRecordedRange = selectors.some(({ metric }) => RECORDING_RULE_RANGE_PATTERN.test(metric ?? ''));
+  if (lookback === 'range' || hasRecordedRange)
     return 'the query range still includes the old version, which was outside the thresholds. Use `[{{window}}]` as the range to avoid this wait';
   const areOldPodsTerminating =
     hasStageFlag(stage, 'isFirstTrafficReturn') && now - stage.since < TERMINATION_GRACE_MS + getMinRateWindowMs(plan);

@@ -1,5 +1,8 @@
 // A total such as `sum(rate(cpu[1m]))` follows a version's share of the traffic or of the pods, so two equal versions
 // have different values. A relative threshold must allow for that.
+//
+// A total is taken to be an idle cost for each pod plus a cost for each request. `fromRequests` is the share of
+// stable's total that comes from its requests, from 0 to 1. It is unknown until two weights have been measured.
 
 import { isPromqlMetric } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
@@ -43,11 +46,10 @@ export const classifyTotal = (expression: Expression | null): TotalKind | null =
   if (offset !== 0) return null;
   if (isBinaryOperation(operand, '+'))
     return operand.args.every((term) => classifyTotal(term) === 'total') ? 'total' : null;
+
   const parts = operand.args.flatMap((argument) => listSubexpressions(toLinearForm(argument).operand));
-  if (isFunctionCall(operand, 'sum'))
-    return parts.every((part) => isPlainSeries(part) || (selectsPods(operand) && keepsPodsApart(part)))
-      ? 'total'
-      : null;
+  const isPerPod = (part: Expression): boolean => isPlainSeries(part) || (selectsPods(operand) && keepsPodsApart(part));
+  if (isFunctionCall(operand, 'sum')) return parts.every(isPerPod) ? 'total' : null;
   const isRate = parts.every(isPlainSeries) && parts.some(({ kind }) => kind === 'range');
   return isRate && isFunctionCall(operand, 'avg', 'max', 'min') ? 'rate-per-pod' : null;
 };
@@ -67,41 +69,41 @@ const toTotals = (kind: TotalKind, values: Totals): Totals =>
     : { ...values, canary: values.canary * values.canaryPods, stable: values.stable * values.stablePods };
 
 /** Lists a metric's totals in each step in which both versions had traffic. */
-const listStepTotals = ({ record, plan }: Rollout, name: string, kind: TotalKind): readonly Totals[] =>
-  record.steps.flatMap(({ weight, metrics }) => {
+const listStepTotals = ({ record, plan }: Pick<Rollout, 'record' | 'plan'>, name: string, kind: TotalKind) => {
+  const totals: Totals[] = [];
+  const stablePods = plan.stableReplicas || 1;
+  for (const { weight, metrics } of record.steps) {
+    if (weight === 0 || weight === ALL_TRAFFIC) continue;
     const { canary = null, stable = null } = metrics.find((metric) => metric.name === name) ?? {};
-    if (canary === null || stable === null || stable <= 0 || weight === 0 || weight === ALL_TRAFFIC) return [];
+    if (canary === null || stable === null || stable <= 0) continue;
     const canaryPods = plan.steps.find((step) => step.weight === weight)?.canaryReplicas || 1;
-    return toTotals(kind, {
-      share: weight / ALL_TRAFFIC,
-      canary,
-      stable,
-      canaryPods,
-      stablePods: plan.stableReplicas || 1,
-    });
-  });
+    totals.push(toTotals(kind, { share: weight / ALL_TRAFFIC, canary, stable, canaryPods, stablePods }));
+  }
+  return totals;
+};
 
 /** A canary pod's share of the traffic must change by this factor to show what its requests cost. */
 const MIN_LOAD_FACTOR = 1.2;
 
 const clampToShare = (value: number): number => Math.max(0, Math.min(1, value));
 
-/** Estimates which share of stable's value comes from its requests, by how far it has fallen since the first step. */
+/** Estimates `fromRequests` by how far stable's total has fallen since the first step. */
 const estimateFromStable = (first: Totals, last: Totals): number =>
   clampToShare(((first.stable - last.stable) * (1 - last.share)) / (last.share - first.share) / last.stable);
 
 /**
- * Estimates the same share by how far the value of a canary pod has risen with its load. Returns null if that load has
- * changed too little.
+ * Estimates `fromRequests` by how far the value of a canary pod has risen with its load, which is its share of the
+ * traffic. Returns null if that load has changed too little.
  */
 const estimateFromCanary = (first: Totals, last: Totals): number | null => {
   const [firstLoad, lastLoad] = [first.share / first.canaryPods, last.share / last.canaryPods];
   if (Math.max(firstLoad / lastLoad, lastLoad / firstLoad) < MIN_LOAD_FACTOR) return null;
-  const firstValue = first.canary / first.canaryPods;
-  const slope = (last.canary / last.canaryPods - firstValue) / (lastLoad - firstLoad);
-  if (slope <= 0) return 0;
-  const fromRequests = (slope * (1 - last.share)) / last.stablePods;
-  return fromRequests / (fromRequests + Math.max(0, firstValue - slope * firstLoad));
+  const [firstValue, lastValue] = [first.canary / first.canaryPods, last.canary / last.canaryPods];
+  const costPerLoad = (lastValue - firstValue) / (lastLoad - firstLoad);
+  if (costPerLoad <= 0) return 0;
+  const idleCost = Math.max(0, firstValue - costPerLoad * firstLoad);
+  const requestCostOfStablePod = (costPerLoad * (1 - last.share)) / last.stablePods;
+  return requestCostOfStablePod / (requestCostOfStablePod + idleCost);
 };
 
 /** Between closer weights, a drift of the traffic would change stable's value as much as the weight does. */
@@ -117,8 +119,10 @@ const computeEqualScale = ({ share, canaryPods, stablePods }: Totals, fromReques
 const hasCounterRate = (expression: Expression | null): boolean =>
   listSubexpressions(expression).some((part) => isFunctionCall(part, ...COUNTER_FUNCTIONS));
 
+/** Returns the most that an equal canary's total may be, as a multiple of stable's. */
 const computeHighestScale = (first: Totals | undefined, last: Totals, isRate: boolean): number => {
-  const [byPods, byTraffic] = [computeEqualScale(last, 0), computeEqualScale(last, 1)];
+  const byPods = computeEqualScale(last, 0);
+  const byTraffic = computeEqualScale(last, 1);
   if (first === undefined || last.share <= first.share || last.stable <= 0) return Math.max(byPods, byTraffic);
   const fromStable = estimateFromStable(first, last);
   // At a high weight, scaling all of stable's value by the traffic would multiply its idle cost too.
@@ -137,37 +141,49 @@ export const computeReferenceScale = (
   value: number,
   referenceValue: number,
 ): ReferenceScale => {
-  const { traffic, observation } = rollout;
-  const share = traffic.desired.canary / ALL_TRAFFIC;
+  const share = rollout.traffic.desired.canary / ALL_TRAFFIC;
   const kind = classifyTotal(expression);
   if (kind === null || share === 0 || share === 1) return [1, 1];
-  const [canaryPods, stablePods] = [observation?.canary?.ready || 1, observation?.stable?.ready || 1];
+  const canaryPods = rollout.observation?.canary?.ready || 1;
+  const stablePods = rollout.observation?.stable?.ready || 1;
   const totals = toTotals(kind, { share, canary: value, stable: referenceValue, canaryPods, stablePods });
-  const perPod = kind === 'total' ? 1 : stablePods / canaryPods;
-  const scales = [0, 1].map((fromRequests) => perPod * computeEqualScale(totals, fromRequests));
-  if (getVersionUnderTest(rollout) === 'stable') return [1 / Math.max(...scales), 1 / Math.min(...scales)];
+  // The scales are computed for totals, and must be converted back if the query gives the rate of one pod.
+  const conversion = kind === 'total' ? 1 : stablePods / canaryPods;
+  const byPods = conversion * computeEqualScale(totals, 0);
+  const byTraffic = conversion * computeEqualScale(totals, 1);
+  const lowest = Math.min(byPods, byTraffic);
+  // The updated stable is compared with the canary, so the scales are inverted.
+  if (getVersionUnderTest(rollout) === 'stable') return [1 / Math.max(byPods, byTraffic), 1 / lowest];
   const [first] = listStepTotals(rollout, name, kind);
-  return [Math.min(...scales), perPod * computeHighestScale(first, totals, hasCounterRate(expression))];
+  return [lowest, conversion * computeHighestScale(first, totals, hasCounterRate(expression))];
 };
+
+/** Lists the plausible values of `fromRequests`. A gauge grows with a pod's age, so the canary gives no estimate. */
+const listRequestShareEstimates = (first: Totals, last: Totals, isGauge: boolean): readonly number[] => {
+  if (last.share <= first.share) return isGauge ? [0] : [0, 1];
+  const fromStable = estimateFromStable(first, last);
+  const fromCanary = isGauge ? null : estimateFromCanary(first, last);
+  return fromCanary === null ? [fromStable] : [fromStable, fromCanary];
+};
+
+/** Guesses whether a query in a vendor's language is a sum that is not divided by another sum. */
+const looksLikeTotal = (query: string): boolean => /\bsum/i.test(query) && !/\/\s*\(*\s*sum/i.test(query);
 
 /**
  * True if a total passed `max-increase` at the last weight only because its scale is not known. A vendor's query is
  * not scaled at all.
  */
 export const isTotalInDoubt = (rollout: Rollout, spec: PlannedQuery): boolean => {
+  if (spec.maxIncrease === null || spec.isSameForBothVersions) return false;
   const expression = isPromqlMetric(spec) ? parsePromql(spec.query) : null;
-  const isUnparsedSum = expression === null && /\bsum/i.test(spec.query) && !/\/\s*\(*\s*sum/i.test(spec.query);
-  const kind = isUnparsedSum ? 'total' : classifyTotal(expression);
-  if (kind === null || spec.maxIncrease === null || spec.isSameForBothVersions) return false;
+  const kind = expression === null && looksLikeTotal(spec.query) ? 'total' : classifyTotal(expression);
+  if (kind === null) return false;
   const steps = listStepTotals(rollout, spec.name, kind);
   const [first, last] = [steps[0], steps.at(-1)];
   if (first === undefined || last === undefined) return false;
+
   const isGauge = expression !== null && !hasCounterRate(expression);
-  let estimates = isGauge ? [0] : [0, 1];
-  if (last.share > first.share) {
-    const fromStable = estimateFromStable(first, last);
-    estimates = [fromStable, (isGauge ? null : estimateFromCanary(first, last)) ?? fromStable];
-  }
-  const scale = Math.min(...estimates.map((fromRequests) => computeEqualScale(last, fromRequests)));
-  return last.canary > last.stable * scale * (1 + spec.maxIncrease);
+  const estimates = listRequestShareEstimates(first, last, isGauge);
+  const strictestScale = Math.min(...estimates.map((fromRequests) => computeEqualScale(last, fromRequests)));
+  return last.canary > last.stable * strictestScale * (1 + spec.maxIncrease);
 };

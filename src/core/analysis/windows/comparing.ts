@@ -10,7 +10,7 @@ import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
+import { type AlignedReadings, alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
 import { mayUsersHaveBeenSubtracted, withAssumedProbesAsUsers } from '../counting/assumed-probes.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from '../counting/baseline.ts';
 import { getMetricCalibration } from '../counting/calibration.ts';
@@ -57,10 +57,11 @@ const getScrapeRetentionMs = ({ plan, stage, analysis }: Rollout): Ms =>
  * Returns the metric state without its provisional evidence, which was computed before all pods of the other version
  * had been scraped.
  */
-export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
-  metric.recentScrapes?.settled == null
-    ? metric
-    : { ...metric, ...metric.recentScrapes.settled, recentScrapes: { ...metric.recentScrapes, settled: null } };
+export const withoutProvisionalEvidence = (metric: MetricState): MetricState => {
+  const { recentScrapes } = metric;
+  if (!recentScrapes?.settled) return metric;
+  return { ...metric, ...recentScrapes.settled, recentScrapes: { ...recentScrapes, settled: null } };
+};
 
 /**
  * Prepares a metric's state for saving, by dropping the recent scrapes that are kept for time alignment. Evidence from
@@ -69,10 +70,12 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
  */
 export const withoutRecentScrapes = (current: MetricState): MetricState => {
   const { recentScrapes, shareMeasurement: _share, podHistory: _history, ...metric } = current;
-  const { uncoveredReadings = [] } = recentScrapes ?? {};
-  const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
-    addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(uncoveredReadings, index));
-  return uncoveredReadings.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
+  const waitingReadings = recentScrapes?.uncoveredReadings ?? [];
+  if (waitingReadings.length === 0) return metric;
+  const streams = metric.streams.map((stream, index) =>
+    addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(waitingReadings, index)),
+  );
+  return { ...metric, streams };
 };
 
 /** Forgets the ages and the recent scrapes of the canary's pods, because other pods take their place. */
@@ -107,66 +110,84 @@ export const compareCanaryAndStableScrapes = (
   now: Ms,
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
+  const other = getOtherVersion(subject);
   const before = metric.recentScrapes ?? NO_RECENT_READINGS;
   const mergeReadings = (version: VersionRole): readonly ScrapeReading[] =>
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
-  const isInDoubt = spec.signals?.areProbesAssumed && mayUsersHaveBeenSubtracted(rollout, spec.name);
-  const toComparedReading = (reading: ScrapeReading): ScrapeReading =>
-    isInDoubt ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
-  const newReadings = scraped[subject].readings.map(toComparedReading);
-  const { podAges, agedReadings } = trackPodAges(rollout, metric, newReadings, now);
-  const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
-  const sickPod = subject === 'canary' ? withSickPod.sickPod : undefined;
-  const allReferenceReadings = readings[getOtherVersion(subject)];
-  const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name).map(toComparedReading);
-  const podHistory = updatePodHistory(spec, withSickPod, agedReadings, referenceReadings);
-  const subjectReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
-  const stepIndex = getEvidenceStepIndex(rollout, subject);
-  const open = [...before.openReadings, ...subjectReadings.map((reading) => ({ ...reading, stepIndex }))];
-  const state = { ...withSickPod, podAges, podHistory };
-  const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
-  if (isWithdrawingCanary(rollout) || isCountingMatchStep(rollout) || isOneSided) {
-    const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings.map(toComparedReading));
-    const recentScrapes = dropExpiredScrapes(rollout, { ...NO_RECENT_READINGS, readings });
-    return { ...addScrapePairsToEvidence(rollout, spec, state, pairs), recentScrapes };
-  }
+  const mayProbesBeUsers = spec.signals?.areProbesAssumed && mayUsersHaveBeenSubtracted(rollout, spec.name);
+  const withPossibleUsers = (reading: ScrapeReading): ScrapeReading =>
+    mayProbesBeUsers ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
 
-  const sickPods = Number(referenceReadings.length < allReferenceReadings.length);
-  const { settledPairs, provisionalPairs, ...unsettled } = alignCanaryAndStableScrapes(open, {
+  // A sick pod of stable is no standard for the canary.
+  const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
+  const sickPodName = subject === 'canary' ? withSickPod.sickPod?.name : undefined;
+  const referenceReadings = readings[other].filter(({ pod }) => pod !== sickPodName).map(withPossibleUsers);
+  const sickPodCount = referenceReadings.length < readings[other].length ? 1 : 0;
+
+  // The age of its pod decides how much of a scrape is excused as warm-up.
+  const subjectReadings = scraped[subject].readings.map(withPossibleUsers);
+  const { podAges, agedReadings } = trackPodAges(rollout, metric, subjectReadings, now);
+  const podHistory = updatePodHistory(spec, withSickPod, agedReadings, referenceReadings);
+  const updated = { ...withSickPod, podAges, podHistory };
+  const newReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
+  const stepIndex = getEvidenceStepIndex(rollout, subject);
+  const unpairedReadings = [...before.openReadings, ...newReadings.map((reading) => ({ ...reading, stepIndex }))];
+
+  const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
+  if (isOneSided || isOnlyCounting(rollout)) {
+    const pairs = toOneSidedPairs(unpairedReadings, scraped[other].readings.map(withPossibleUsers));
+    const recentScrapes = dropExpiredScrapes(rollout, { ...NO_RECENT_READINGS, readings });
+    return { ...addScrapePairsToEvidence(rollout, spec, updated, pairs), recentScrapes };
+  }
+  const aligned = alignCanaryAndStableScrapes(unpairedReadings, {
     testedReadings: readings[subject],
     referenceReadings,
-    referenceTargetCount: scraped[getOtherVersion(subject)].targetCount - sickPods,
+    referenceTargetCount: scraped[other].targetCount - sickPodCount,
     scrapeMs: spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs,
   });
-  const settled = addScrapePairsToEvidence(rollout, spec, state, settledPairs);
-  const { streams, responsesByStep, latencyProfiles } = settled;
-  const settledState = provisionalPairs.length === 0 ? null : { streams, responsesByStep, latencyProfiles };
-  const recentScrapes = dropExpiredScrapes(rollout, { ...unsettled, readings, settled: settledState });
-  return { ...addScrapePairsToEvidence(rollout, spec, settled, provisionalPairs), recentScrapes };
+  return addAlignedScrapesToEvidence(rollout, spec, updated, aligned, readings);
 };
 
-/**
- * Lists both versions' scraped counts without aligning them in time. Used for an A/B test's cohort, during a rollback,
- * and when one version is planned to get no traffic.
- */
-const toUnalignedScrapeCounts = (open: readonly OpenReading[], reference: readonly ScrapeReading[]): ReadingPair[] => {
-  const unpaired = { reference: null, totalReferenceRequests: 0 };
-  const noSubject = { stepIndex: open.at(-1)?.stepIndex ?? 0, subject: { requests: 0, failures: [], counts: {} } };
+/** True during a rollback and for an A/B test's cohort. Their requests are counted, but are no evidence. */
+const isOnlyCounting = (rollout: Rollout): boolean => isWithdrawingCanary(rollout) || isCountingMatchStep(rollout);
+
+/** Adds the settled pairs and then the provisional ones. The next poll starts from the state in between. */
+const addAlignedScrapesToEvidence = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  { settledPairs, provisionalPairs, ...waitingReadings }: AlignedReadings,
+  readings: RecentReadings['readings'],
+): MetricState => {
+  const withSettledPairs = addScrapePairsToEvidence(rollout, spec, metric, settledPairs);
+  const { streams, responsesByStep, latencyProfiles } = withSettledPairs;
+  const settled = provisionalPairs.length === 0 ? null : { streams, responsesByStep, latencyProfiles };
+  const recentScrapes = dropExpiredScrapes(rollout, { ...waitingReadings, readings, settled });
+  return { ...addScrapePairsToEvidence(rollout, spec, withSettledPairs, provisionalPairs), recentScrapes };
+};
+
+/** Makes a pair of each scrape alone, without aligning the versions in time. The reference version's come first. */
+const toOneSidedPairs = (subject: readonly OpenReading[], reference: readonly ScrapeReading[]): ReadingPair[] => {
+  const emptyPair = { subject: { requests: 0, failures: [], counts: {} }, reference: null, totalReferenceRequests: 0 };
+  const stepIndex = subject.at(-1)?.stepIndex ?? 0;
   return [
-    ...reference.map((reading) => ({ ...unpaired, ...noSubject, to: reading.to, reference: reading })),
-    ...open.map((reading) => ({ ...unpaired, stepIndex: reading.stepIndex, to: reading.to, subject: reading })),
+    ...reference.map((scrape) => ({ ...emptyPair, stepIndex, to: scrape.to, reference: scrape })),
+    ...subject.map((scrape) => ({ ...emptyPair, stepIndex: scrape.stepIndex, to: scrape.to, subject: scrape })),
   ];
 };
 
+/** Drops the scrapes that are older than the retention time, unless an open reading may still be paired with them. */
 const dropExpiredScrapes = (rollout: Rollout, recent: RecentReadings): RecentReadings => {
   const { readings, openReadings } = recent;
-  const newest = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
-  const oldest = openReadings.reduce((at, { from }) => Math.min(at, from), newest - getScrapeRetentionMs(rollout));
-  const isKept = ({ to }: ScrapeReading): boolean => to >= oldest;
+  const newestAt = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
+  let keepFrom = newestAt - getScrapeRetentionMs(rollout);
+  for (const { from } of openReadings) keepFrom = Math.min(keepFrom, from);
+  const isKept = ({ to }: ScrapeReading): boolean => to >= keepFrom;
   return { ...recent, readings: { stable: readings.stable.filter(isKept), canary: readings.canary.filter(isKept) } };
 };
 
+/** Adds pairs of scrapes to each of a metric's tests, and to its latency profiles or its responses by route. */
 const addScrapePairsToEvidence = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -177,7 +198,7 @@ const addScrapePairsToEvidence = (
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metric;
   const subject = getVersionUnderTest(rollout);
   const other = getOtherVersion(subject);
-  const isAnalysed = !isWithdrawingCanary(rollout) && !isCountingMatchStep(rollout);
+  const isAnalysed = !isOnlyCounting(rollout);
   const streams = metric.streams.map((before, index) => {
     let stream = before;
     for (const { subject: own, reference, stepIndex } of pairs) {
@@ -189,8 +210,7 @@ const addScrapePairsToEvidence = (
   });
   if (!isAnalysed) return { ...metric, streams };
   if (spec.kind === 'latency') {
-    const history = metric.counts?.[getOtherVersion(subject)] ?? {};
-    const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, history);
+    const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, metric.counts?.[other] ?? {});
     // Pods that are getting faster will not stay as slow as they have been.
     const isImproving = measureNewPods(metric)?.trend === 'improving';
     return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
@@ -218,20 +238,23 @@ const addPendingCountsToEvidence = (
   step: number,
 ): EvidenceStream => {
   const subject = getVersionUnderTest(rollout);
-  const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[getOtherVersion(subject)]];
+  const other = getOtherVersion(subject);
+  const subjectCounts = stream.pending[subject];
+  const referenceCounts = stream.pending[other] ?? ZERO_COUNTS;
+  const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
+  if (subjectCounts === null || (referenceCounts.requests === 0 && !hasAllTraffic)) return stream;
+
   const plannedCalibration = getMetricCalibration(rollout.plan.analysis, spec.name);
-  const isWithoutReference = isOtherVersionWithoutTraffic(rollout, subject);
-  if (subjectCounts === null || !(isWithoutReference || referenceCounts?.requests)) return stream;
   const rescaledStream = applyLatestDispersionEstimate(stream, plannedCalibration);
   const calibration = withLearnedDispersion(plannedCalibration, rescaledStream);
-  const referenceUpperLimit = isWithoutReference
-    ? computeFailureRatioUpperLimit(stream.total[getOtherVersion(subject)], calibration.dispersion)
-    : null;
-  const tick = { step, subject: subjectCounts, reference: referenceCounts ?? ZERO_COUNTS, referenceUpperLimit };
   const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.latencyBound);
-  const evidence = isVersionWithoutUsers(rollout, spec, getOtherVersion(subject))
-    ? compareWithStableBaseline(rescaledStream, tick, settings)
-    : updateEvidence(rescaledStream.evidence, tick, settings);
+  const referenceUpperLimit = hasAllTraffic
+    ? computeFailureRatioUpperLimit(stream.total[other], calibration.dispersion)
+    : null;
+  const observation = { step, subject: subjectCounts, reference: referenceCounts, referenceUpperLimit };
+  const evidence = isVersionWithoutUsers(rollout, spec, other)
+    ? compareWithStableBaseline(rescaledStream, observation, settings)
+    : updateEvidence(rescaledStream.evidence, observation, settings);
   const { stable, canary } = stream.pending;
   const pending = { stable: carryOverExcessFailures(stable), canary: carryOverExcessFailures(canary) };
   return { ...rescaledStream, pending, evidence };
@@ -262,7 +285,7 @@ export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): num
  */
 export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): number => {
   const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
-  if (subject === 'stable') return Number(hasAllTraffic);
+  if (subject === 'stable') return hasAllTraffic ? RETURN_STEPS - 1 : 0;
   if (hasAllTraffic && isCanaryAnalysedAtFullLoad(rollout.plan)) return rollout.plan.steps.length;
   return Math.max(0, Math.min(rollout.step, rollout.record.steps.length - 1));
 };

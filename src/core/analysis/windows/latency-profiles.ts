@@ -49,10 +49,7 @@ const MIN_ROUTE_REQUESTS = 5;
 
 /** The `settledCounts` profile forgets slowly, so that a long healthy step cannot hide a slowdown at a later weight. */
 const SETTLED_HALF_LIFE_MS: Ms = 120_000;
-/**
- * The `settledCounts` profile keeps at least this many requests, because rare slow requests only show in a large
- * sample.
- */
+/** The `settledCounts` profile keeps this many requests, because rare slow requests only show in a large sample. */
 const MIN_SETTLED_REQUESTS_KEPT = 2_000;
 
 const decaySettledProfile = (settled: RouteCounts, elapsedMs: Ms): RouteCounts => {
@@ -75,43 +72,61 @@ const NO_PROFILES: LatencyProfiles = {
  * is estimated in the same way.
  */
 const estimateLatencyMoments = (counts: RouteCounts, route: string) => {
+  const reportedSum = counts[toCountKey(LATENCY_SUM_KEY, route)];
   const bounds = listCountedBounds(counts).filter((bound) => toCountKey(toSlowCountKey(bound), route) in counts);
-  if (bounds.length === 0)
-    return { sum: getRouteCount(counts, LATENCY_SUM_KEY, route), sumOfMidpoints: 0, sumOfSquares: 0 };
-  const requestsAbove = [
-    getRouteCount(counts, REQUESTS_KEY, route),
-    ...bounds.map((bound) => getRouteCount(counts, toSlowCountKey(bound), route)),
-  ];
-  let [sumOfMidpoints, squares] = [0, 0];
-  for (const [index, bound] of bounds.entries()) {
-    const requests = Math.max(0, (requestsAbove[index] ?? 0) - (requestsAbove[index + 1] ?? 0));
-    const middle = ((bounds[index - 1] ?? 0) + bound) / 2;
-    [sumOfMidpoints, squares] = [sumOfMidpoints + requests * middle, squares + requests * middle ** 2];
+  if (bounds.length === 0) return { sum: reportedSum ?? 0, sumOfMidpoints: 0, sumOfSquares: 0 };
+
+  let sumOfMidpoints = 0;
+  let sumOfSquares = 0;
+  let lowerBound = 0;
+  let slowerRequests = getRouteCount(counts, REQUESTS_KEY, route);
+  for (const bound of bounds) {
+    const requestsAboveBound = getRouteCount(counts, toSlowCountKey(bound), route);
+    const requestsInBucket = Math.max(0, slowerRequests - requestsAboveBound);
+    const midpoint = (lowerBound + bound) / 2;
+    sumOfMidpoints += requestsInBucket * midpoint;
+    sumOfSquares += requestsInBucket * midpoint ** 2;
+    lowerBound = bound;
+    slowerRequests = requestsAboveBound;
   }
-  const [overflowRequests, sum] = [requestsAbove.at(-1) ?? 0, counts[toCountKey(LATENCY_SUM_KEY, route)]];
   // The last bucket has no upper bound, so its requests are assigned the remainder of the latency sum.
-  const remainder = overflowRequests > 0 ? ((sum ?? 0) - sumOfMidpoints) / overflowRequests : 0;
-  const overflowLatency = Math.max(2 * (bounds.at(-1) ?? 0), remainder);
-  sumOfMidpoints += overflowRequests * overflowLatency;
-  return {
-    sum: sum ?? sumOfMidpoints,
-    sumOfMidpoints,
-    sumOfSquares: squares + overflowRequests * overflowLatency ** 2,
-  };
+  const remainderPerRequest = slowerRequests > 0 ? ((reportedSum ?? 0) - sumOfMidpoints) / slowerRequests : 0;
+  const lastBucketLatency = Math.max(2 * lowerBound, remainderPerRequest);
+  sumOfMidpoints += slowerRequests * lastBucketLatency;
+  sumOfSquares += slowerRequests * lastBucketLatency ** 2;
+  return { sum: reportedSum ?? sumOfMidpoints, sumOfMidpoints, sumOfSquares };
 };
 
+/** Returns one version's sums for the mean and the variance of a route's latency, and its slow requests by bound. */
 const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCounts => {
   const { sum, sumOfMidpoints, sumOfSquares } = estimateLatencyMoments(counts, route);
-  const slowCounts = listCountedBounds(counts).map((bound) => [
-    toCountKey(toSlowCountKey(bound), ''),
-    getRouteCount(counts, toSlowCountKey(bound), route),
-  ]);
-  return {
+  const profile = {
     [toCountKey(LATENCY_SUM_KEY, route)]: sum,
     [toCountKey(VARIANCE_KEYS.sum, route)]: sumOfMidpoints,
     [toCountKey(VARIANCE_KEYS.squares, route)]: sumOfSquares,
-    ...Object.fromEntries(slowCounts),
   };
+  // These keys have no route, so that adding the profiles of all routes gives one count for each bound.
+  for (const bound of listCountedBounds(counts))
+    profile[toCountKey(toSlowCountKey(bound), '')] = getRouteCount(counts, toSlowCountKey(bound), route);
+  return profile;
+};
+
+/** Returns the first of `sources` that has enough requests on a route to serve as the reference. */
+const findCountsWithRoute = (sources: readonly RouteCounts[], route: string): RouteCounts | undefined =>
+  sources.find((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= MIN_ROUTE_REQUESTS);
+
+/** Builds both versions' latency sums for one route. The reference's are scaled to the same number of requests. */
+const buildPairedRouteProfile = (subject: RouteCounts, reference: RouteCounts, route: string): RouteCounts => {
+  const requests = getRouteCount(subject, REQUESTS_KEY, route);
+  const scale = requests / getRouteCount(reference, REQUESTS_KEY, route);
+  const profile = {
+    [toCountKey(REQUESTS_KEY, route)]: requests,
+    [toCountKey(REFERENCE_VARIANCE_WEIGHT_KEY, route)]: requests * scale,
+    ...buildRouteLatencyProfile(subject, route),
+  };
+  for (const [key, count] of Object.entries(buildRouteLatencyProfile(reference, route)))
+    profile[toReferenceVersionCountKey(key)] = count * scale;
+  return profile;
 };
 
 /**
@@ -119,30 +134,19 @@ const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCoun
  * most requests, the routes are assumed to be renamed, and are merged and compared as one.
  */
 const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts, history: RouteCounts): RouteCounts => {
-  const findReferenceCounts = (route: string): RouteCounts | undefined =>
-    [reference, history].find((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= MIN_ROUTE_REQUESTS);
-  const routes = listCountedRoutes(subject).filter((route) => findReferenceCounts(route) !== undefined);
-  const comparableRequests = sumBy(routes, (route) => getRouteCount(subject, REQUESTS_KEY, route));
-  const areRenamed =
-    2 * comparableRequests < sumOverRoutes(subject, REQUESTS_KEY) &&
-    sumOverRoutes(subject, REQUESTS_KEY) >= MIN_ROUTE_REQUESTS;
-  if (areRenamed && listCountedRoutes(subject).some((route) => route !== ''))
-    return buildPairedLatencyProfile(mergeRoutes([subject]), mergeRoutes([reference]), mergeRoutes([history]));
+  const routes = listCountedRoutes(subject);
   const profiles: RouteCounts[] = [];
+  let pairedRequests = 0;
   for (const route of routes) {
-    const source = findReferenceCounts(route) ?? {};
-    const requests = getRouteCount(subject, REQUESTS_KEY, route);
-    const scale = requests / getRouteCount(source, REQUESTS_KEY, route);
-    const sizes = {
-      [toCountKey(REQUESTS_KEY, route)]: requests,
-      [toCountKey(REFERENCE_VARIANCE_WEIGHT_KEY, route)]: requests * scale,
-    };
-    const scaled = Object.entries(buildRouteLatencyProfile(source, route)).map(([key, count]) => [
-      toReferenceVersionCountKey(key),
-      count * scale,
-    ]);
-    profiles.push(sizes, buildRouteLatencyProfile(subject, route), Object.fromEntries(scaled));
+    const referenceCounts = findCountsWithRoute([reference, history], route);
+    if (referenceCounts === undefined) continue;
+    profiles.push(buildPairedRouteProfile(subject, referenceCounts, route));
+    pairedRequests += getRouteCount(subject, REQUESTS_KEY, route);
   }
+  const requests = sumOverRoutes(subject, REQUESTS_KEY);
+  const areMostUnpaired = requests >= MIN_ROUTE_REQUESTS && pairedRequests < requests / 2;
+  if (areMostUnpaired && routes.some((route) => route !== ''))
+    return buildPairedLatencyProfile(mergeRoutes([subject]), mergeRoutes([reference]), mergeRoutes([history]));
   return addRouteCounts(profiles);
 };
 
@@ -154,46 +158,47 @@ export const updateLatencyProfiles = (
   before: LatencyProfiles | undefined,
   pairs: readonly ReadingPair[],
   history: RouteCounts,
-): LatencyProfiles =>
-  pairs.reduce((profiles, { subject, reference, to }) => {
-    const { decayedCounts, updatedAt, allCounts, settledCounts, meanLatencyLogEvidence } = profiles;
+): LatencyProfiles => {
+  let { decayedCounts, updatedAt, allCounts, settledCounts, meanLatencyLogEvidence } = before ?? NO_PROFILES;
+  for (const { subject, reference, to } of pairs) {
     const profile = {
       ...buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history),
       [toCountKey(WARM_UP_KEY, '')]: getRouteCount(subject.counts, WARM_UP_KEY, ''),
     };
     const elapsedMs = Math.max(0, to - updatedAt);
-    return {
-      decayedCounts: addRouteCounts([scaleRouteCounts(decayedCounts, 0.5 ** (elapsedMs / HALF_LIFE_MS)), profile]),
-      updatedAt: Math.max(updatedAt, to),
-      allCounts: addRouteCounts([allCounts, profile]),
-      settledCounts: addRouteCounts([decaySettledProfile(settledCounts, elapsedMs), profile]),
-      meanLatencyLogEvidence: addRouteCounts([meanLatencyLogEvidence, scoreMeanLatencyByRoute(profile, history)]),
-    };
-  }, before ?? NO_PROFILES);
+    decayedCounts = addRouteCounts([scaleRouteCounts(decayedCounts, 0.5 ** (elapsedMs / HALF_LIFE_MS)), profile]);
+    settledCounts = addRouteCounts([decaySettledProfile(settledCounts, elapsedMs), profile]);
+    allCounts = addRouteCounts([allCounts, profile]);
+    meanLatencyLogEvidence = addRouteCounts([meanLatencyLogEvidence, scoreMeanLatencyByRoute(profile, history)]);
+    updatedAt = Math.max(updatedAt, to);
+  }
+  return { decayedCounts, updatedAt, allCounts, settledCounts, meanLatencyLogEvidence };
+};
+
+const sumLatency = (counts: RouteCounts, route: string): number =>
+  counts[toCountKey(LATENCY_SUM_KEY, route)] ?? estimateLatencyMoments(counts, route).sum;
+
+const findMeanLatency = (sources: readonly RouteCounts[], route: string): number | null => {
+  const counts = findCountsWithRoute(sources, route);
+  if (counts === undefined) return null;
+  const mean = sumLatency(counts, route) / getRouteCount(counts, REQUESTS_KEY, route);
+  return mean > 0 ? mean : null;
+};
 
 /**
  * Returns a function that measures a scrape's latency against the other version's, route by route. `history` is used
  * for a route with too few recent requests. Returns null if the other version has had too few requests at all.
  */
 export const createLatencyRater = (recent: RouteCounts, history: RouteCounts) => {
-  const sumLatency = (counts: RouteCounts, route: string): number =>
-    counts[toCountKey(LATENCY_SUM_KEY, route)] ?? estimateLatencyMoments(counts, route).sum;
-  const findMean = (sources: readonly RouteCounts[], route: string): number | null => {
-    const counts = sources.find((source) => getRouteCount(source, REQUESTS_KEY, route) >= MIN_ROUTE_REQUESTS);
-    const mean = counts === undefined ? 0 : sumLatency(counts, route) / getRouteCount(counts, REQUESTS_KEY, route);
-    return mean > 0 ? mean : null;
-  };
-  const overallMean = findMean([mergeRoutes([recent]), mergeRoutes([history])], '');
+  const overallMean = findMeanLatency([mergeRoutes([recent]), mergeRoutes([history])], '');
   if (overallMean === null) return null;
+  const getUsualMean = (route: string): number => findMeanLatency([recent, history], route) ?? overallMean;
   return (counts: RouteCounts): Pick<PodPeriod, 'extraLatency' | 'relativeLatency'> => {
-    let [latency, expectedLatency, relativeLatency] = [0, 0, 0];
-    for (const route of listCountedRoutes(counts)) {
-      const mean = findMean([recent, history], route) ?? overallMean;
-      latency += sumLatency(counts, route);
-      expectedLatency += mean * getRouteCount(counts, REQUESTS_KEY, route);
-      relativeLatency += sumLatency(counts, route) / mean;
-    }
-    return { extraLatency: (latency - expectedLatency) / overallMean, relativeLatency };
+    const routes = listCountedRoutes(counts);
+    const latency = sumBy(routes, (route) => sumLatency(counts, route));
+    const usualLatency = sumBy(routes, (route) => getUsualMean(route) * getRouteCount(counts, REQUESTS_KEY, route));
+    const relativeLatency = sumBy(routes, (route) => sumLatency(counts, route) / getUsualMean(route));
+    return { extraLatency: (latency - usualLatency) / overallMean, relativeLatency };
   };
 };
 
@@ -213,12 +218,12 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
   const logOdds: Record<string, number> = {};
   for (const route of listCountedRoutes(profile)) {
     const requests = getRouteCount(profile, REQUESTS_KEY, route);
-    const referenceMean = Math.max(
-      getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests,
-      getRouteCount(history, LATENCY_SUM_KEY, route) / Math.max(1, getRouteCount(history, REQUESTS_KEY, route)),
-    );
-    if (requests < 1 || !(referenceMean > 0)) continue;
-    const ratio = getRouteCount(profile, LATENCY_SUM_KEY, route) / requests / (MEAN_TEST.tolerance * referenceMean);
+    const concurrentMean = getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests;
+    const historyMean =
+      getRouteCount(history, LATENCY_SUM_KEY, route) / Math.max(1, getRouteCount(history, REQUESTS_KEY, route));
+    const allowedMean = MEAN_TEST.tolerance * Math.max(concurrentMean, historyMean);
+    if (requests < 1 || !(allowedMean > 0)) continue;
+    const ratio = getRouteCount(profile, LATENCY_SUM_KEY, route) / requests / allowedMean;
     const factor = 1 - MEAN_TEST.stake + MEAN_TEST.stake * Math.min(MEAN_TEST.maxRatio, ratio);
     logOdds[toCountKey(MEAN_LOG_ODDS_KEY, route)] = Math.log(factor);
   }
@@ -237,5 +242,6 @@ export const computeMeanLatencyScore = ({ meanLatencyLogEvidence }: LatencyProfi
   if (logs.length === 0) return 1;
   const toScore = (log: number): number => Math.exp(Math.min(MAX_LOG_ODDS, log));
   const allRoutesScore = toScore(sumBy(logs, (log) => log));
-  return (allRoutesScore + sumBy(logs, (log) => toScore(log)) / logs.length) / 2;
+  const singleRoutesScore = sumBy(logs, toScore) / logs.length;
+  return (allRoutesScore + singleRoutesScore) / 2;
 };

@@ -15,35 +15,42 @@ const UNNAMED_POD_PREFIX = '#';
 
 export const isUnnamedPod = (name: string): boolean => name.startsWith(UNNAMED_POD_PREFIX);
 
-/** Adds each new scrape's requests to the age of its pod. A router's scrape is divided among all ready pods. */
+const listUnnamedPods = (count: number): readonly string[] =>
+  Array.from({ length: Math.min(count, MAX_TRACKED_PODS) }, (_, index) => `${UNNAMED_POD_PREFIX}${index}`);
+
+/**
+ * Adds each new scrape's requests to the age of its pod, which is the number of requests that it has served. Also
+ * returns each scrape with the ages before it. A router's scrape is divided among all ready pods.
+ */
 export const trackPodAges = (
-  { plan: { target }, observation }: Rollout,
+  { plan: { target }, observation }: Pick<Rollout, 'plan' | 'observation'>,
   { podAges: before, versionUnderTest }: MetricState,
   readings: readonly ScrapeReading[],
   now: Ms,
 ): Pick<MetricState, 'podAges'> & { readonly agedReadings: readonly AgedReading[] } => {
   const podPrefix = `${versionUnderTest === 'canary' ? target.canaryDeployment : target.deployment}-`;
   const readyPods = Math.max(1, observation?.[versionUnderTest]?.ready ?? before?.readyPods ?? 1);
+  // The count for all pods together starts again whenever pods are added.
   const hasNewPods = before === undefined || readyPods > before.readyPods;
-  const version = hasNewPods ? { since: now, requests: 0 } : { since: before.since, requests: before.requests };
-  const progress = new Map(Object.entries(before?.progressByPod ?? {}));
-  const unnamedPods = Array.from(
-    { length: Math.min(readyPods, MAX_TRACKED_PODS) },
-    (_, index) => `${UNNAMED_POD_PREFIX}${index}`,
-  );
+  const since = hasNewPods ? now : before.since;
+  let requests = hasNewPods ? 0 : before.requests;
 
-  const agedReadings = readings.map((reading): AgedReading => {
-    const { pod, from, requests } = reading;
-    version.requests += requests;
+  const progress = new Map(Object.entries(before?.progressByPod ?? {}));
+  const agedReadings: AgedReading[] = [];
+  for (const reading of readings) {
+    const { pod } = reading;
     const isNamed = pod?.startsWith(podPrefix) === true && (progress.has(pod) || progress.size < MAX_TRACKED_PODS);
-    const names = isNamed ? [pod] : unnamedPods;
+    const names = isNamed ? [pod] : listUnnamedPods(readyPods);
     const pods = names.map((name) => ({ name, age: progress.get(name)?.requests ?? 0 }));
+    agedReadings.push({ reading, pods });
+    requests += reading.requests;
     // A pod's warm-up begins with its first user, and not with its first scrape.
-    for (const { name, age } of requests > 0 ? pods : [])
-      progress.set(name, { since: progress.get(name)?.since ?? from, requests: age + requests / names.length });
-    return { reading, pods };
-  });
-  return { podAges: { ...version, readyPods, progressByPod: Object.fromEntries(progress) }, agedReadings };
+    if (reading.requests <= 0) continue;
+    const requestsPerPod = reading.requests / pods.length;
+    for (const { name, age } of pods)
+      progress.set(name, { since: progress.get(name)?.since ?? reading.from, requests: age + requestsPerPod });
+  }
+  return { podAges: { since, requests, readyPods, progressByPod: Object.fromEntries(progress) }, agedReadings };
 };
 
 /** A period absorbs the next scrape while it is less than this share of its pod's age. That keeps the history short. */
@@ -62,6 +69,8 @@ const appendPeriod = (periods: readonly PodPeriod[], next: PodPeriod): readonly 
   });
 };
 
+const NO_LATENCY = { extraLatency: 0, relativeLatency: 0 };
+
 /**
  * Adds scrapes to the history of their pods. Latency is measured against the other version's recent requests, so a
  * scrape waits until there are some. `referenceReadings` are that version's recent scrapes.
@@ -75,15 +84,13 @@ export const updatePodHistory = (
   const unrated = [...(podHistory?.unrated ?? []), ...agedReadings.filter(({ reading }) => reading.requests > 0)];
   if (unrated.length === 0) return podHistory;
   const periodsByPod = { ...podHistory?.periodsByPod };
-  const rateLatency =
-    spec.kind === 'counted'
-      ? () => ({ extraLatency: 0, relativeLatency: 0 })
-      : createLatencyRater(
-          addRouteCounts(referenceReadings.map((reading) => reading.counts)),
-          counts?.[getOtherVersion(versionUnderTest)] ?? {},
-        );
   const ownCounts = addRouteCounts([podHistory?.counts ?? {}, ...agedReadings.map(({ reading }) => reading.counts)]);
+  const recentReference = addRouteCounts(referenceReadings.map((reading) => reading.counts));
+  const referenceHistory = counts?.[getOtherVersion(versionUnderTest)] ?? {};
+  const rateLatency =
+    spec.kind === 'counted' ? () => NO_LATENCY : createLatencyRater(recentReference, referenceHistory);
   if (rateLatency === null) return { periodsByPod, counts: ownCounts, unrated };
+
   for (const { reading, pods } of unrated) {
     const { extraLatency, relativeLatency } = rateLatency(reading.counts);
     const period = {

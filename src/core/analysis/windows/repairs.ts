@@ -7,14 +7,14 @@ import { countUnsuccessfulResponses } from '../counting/service-counts.ts';
 import { scoreHigherRate } from '../statistics/poisson.ts';
 import { MIN_SHARE_OF_BROKEN_ROUTE } from '../statistics/tolerances.ts';
 
-/** The log-likelihood ratio at which a route counts as failing less often on the canary. */
-const MIN_LOG_ODDS_OF_REPAIR = Math.log(20);
+/** A route is repaired if stable fails it `factor` times as often, with a log-likelihood ratio of `logOdds`. */
+const REPAIR = { factor: 1.5, logOdds: Math.log(20) } as const;
 
 /**
  * Returns, for each route that the canary repairs, the share of its requests that only stable fails. A failure is often
  * faster than the real work, so the latency comparison must allow for those requests.
  */
-export const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, number> => {
+export const measureRepairedShares = ({ analysis }: Pick<Rollout, 'analysis'>): ReadonlyMap<string, number> => {
   const responses = analysis.metrics.find((metric) => metric.responsesByStep !== undefined)?.responsesByStep ?? [];
   const canary = addRouteCounts(responses.map((step) => step.canary));
   const stable = addRouteCounts(responses.map((step) => step.stable));
@@ -28,7 +28,8 @@ export const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string
     const share = stableRate.events / stableRate.exposure - canaryRate.events / canaryRate.exposure;
     // A few requests show that a route takes longer than failing did, so its repair must not need more of them.
     const wasBroken = share >= MIN_SHARE_OF_BROKEN_ROUTE;
-    if (wasBroken || scoreHigherRate(stableRate, canaryRate, 1.5) >= MIN_LOG_ODDS_OF_REPAIR) shares.set(route, share);
+    const failsLessOften = scoreHigherRate(stableRate, canaryRate, REPAIR.factor) >= REPAIR.logOdds;
+    if (wasBroken || failsLessOften) shares.set(route, share);
   }
   return shares;
 };

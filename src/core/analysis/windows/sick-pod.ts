@@ -11,23 +11,26 @@ import { getMetricCalibration } from '../counting/calibration.ts';
 import type { PodInterval } from '../counting/intervals.ts';
 import { findSickPod } from '../service/sick-pods.ts';
 
-/** A pod that fails is no standard for latency either, because a failure is often faster than the real work. */
+/** Returns the sick pod that is already known for a metric, or else one that the recent scrapes show. */
 const findSickStablePod = (
-  { plan, analysis }: Rollout,
+  { plan, analysis }: Pick<Rollout, 'plan' | 'analysis'>,
   spec: PlannedCounter,
   metric: MetricState,
   stableReadings: readonly ScrapeReading[],
 ): SickPod | null => {
   const getKnownPod = ({ name, sickPod }: MetricState): SickPod | undefined =>
     sickPod ?? getMetricCalibration(plan.analysis, name).sickPod;
+  const knownPod = getKnownPod(metric);
+  if (knownPod !== undefined) return knownPod;
+  // A pod that fails is no standard for latency either, because a failure is often faster than the real work.
   const failingPod = analysis.metrics.map(getKnownPod).find((pod) => pod?.symptom === 'errors');
-  const known = getKnownPod(metric) ?? (spec.kind === 'latency' ? failingPod : undefined);
-  const toInterval = ({ pod, failures: [failures = 0], ...reading }: ScrapeReading): PodInterval => ({
-    ...reading,
-    pod: pod ?? '',
-    failures: spec.kind === 'latency' ? sumOverRoutes(reading.counts, LATENCY_SUM_KEY) : failures,
+  if (spec.kind === 'latency' && failingPod !== undefined) return failingPod;
+
+  const intervals = stableReadings.map(({ pod, from, to, requests, failures, counts }): PodInterval => {
+    const failuresOrLatency = spec.kind === 'latency' ? sumOverRoutes(counts, LATENCY_SUM_KEY) : (failures[0] ?? 0);
+    return { pod: pod ?? '', from, to, requests, failures: failuresOrLatency };
   });
-  return known ?? findSickPod(spec, stableReadings.map(toInterval));
+  return findSickPod(spec, intervals);
 };
 
 /** Adds the sick pod that stable's history or recent scrapes show, if the metric has none yet. */
@@ -37,7 +40,8 @@ export const recordSickPod = (
   metric: MetricState,
   stableReadings: readonly ScrapeReading[],
 ): MetricState => {
-  const sickPod = metric.sickPod === undefined ? findSickStablePod(rollout, spec, metric, stableReadings) : null;
+  if (metric.sickPod !== undefined) return metric;
+  const sickPod = findSickStablePod(rollout, spec, metric, stableReadings);
   if (sickPod === null) return metric;
   // Bursts are measured by comparing stable's pods, so the sick pod has looked like one long burst.
   const restartBurstEstimate = (stream: EvidenceStream): EvidenceStream =>

@@ -1,0 +1,178 @@
+// Scores a metric's error rate or latency, whatever may have caused it. A stream is one sequential test: an error
+// metric has one, and a latency metric has one for each histogram bound.
+
+import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { sumBy } from '../../../base/util/sums.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
+import { hasOnlyMeanLatency } from '../counting/histograms.ts';
+import { createSequentialTestState } from '../counting/metric-state.ts';
+import { findEvidenceWithoutBurstAllowance } from '../service/dispersion-learning.ts';
+import { findObviousFailure } from '../statistics/backstop.ts';
+import {
+  computeEvidenceOfExceedingCeiling,
+  computeEvidenceScore,
+  type EvidenceSettings,
+  findStepWithStrongestEvidence,
+} from '../statistics/evidence.ts';
+import { buildEvidenceSettings, isUserLatencyBound } from '../windows/evidence-settings.ts';
+import { computeMeanLatencyScore } from '../windows/latency-profiles.ts';
+import type { AnalysisContext, MetricInput, ScoredMetric } from './scored-metric.ts';
+
+/** The parts of an error rate or a latency that look worse than they should. */
+export interface RateFindings {
+  readonly suspectStreamIndexes: readonly number[];
+  readonly isMeanLatencySuspect: boolean;
+  readonly isAboveCeiling: boolean;
+}
+
+type ScoredRate = Omit<ScoredMetric, keyof MetricInput | 'assessment' | 'strongestSignal' | 'slowdown'>;
+type Scores = Pick<ScoredMetric, 'evidenceScore' | 'rollbackScore' | 'unadjustedScore'>;
+
+interface ScoredStream extends Scores {
+  readonly stream: EvidenceStream;
+  readonly settings: EvidenceSettings;
+}
+
+/** Evidence that does not count is capped at the neutral score of 1. */
+export const countScoreOnlyIf = (counts: boolean, score: number): number => (counts ? score : Math.min(1, score));
+
+/** Scores each stream, combines the scores, and notes which parts look worse. No excuse is applied yet. */
+export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredRate & { findings: RateFindings } => {
+  const { spec, state } = input;
+  const { analysis, stepCount } = context;
+  const sharedCeilingStream = findSharedCeilingBreach(input, context);
+  // While stable also exceeds the ceiling, exceeding it is no evidence against the new version.
+  const testedSpec = sharedCeilingStream === null ? spec : { ...spec, ceiling: null };
+  const scored = state.streams.map((stream) => scoreStream(stream, testedSpec, context));
+  const strongestFirst = scored.toSorted((a, b) => b.evidenceScore - a.evidenceScore);
+  const { stream: strongestStream, settings } = strongestFirst[0] ?? scoreStream(EMPTY_STREAM, testedSpec, context);
+  const obviousFailureStart = spec.kind === 'counted' ? findObviousFailure(strongestStream.evidence, spec.floor) : null;
+
+  const { meanLatencyScore, ...scores } = combineStreamsAndMean(input, scored);
+  const suspects = scored.filter((each) => obviousFailureStart !== null || each.evidenceScore >= analysis.holdOdds);
+  const ceilingScore = computeEvidenceOfExceedingCeiling(strongestStream.evidence, stepCount);
+  return {
+    ...scores,
+    calibration: getMetricCalibration(analysis, spec.name),
+    evidenceSettings: settings,
+    streams: state.streams,
+    strongestStream,
+    mostInformativeStream: findMostInformativeStream(input),
+    sharedCeilingStream,
+    obviousFailureStart,
+    findings: {
+      suspectStreamIndexes: suspects.map((suspect) => scored.indexOf(suspect)),
+      isMeanLatencySuspect: getMeanLatencyWeight(input) > 0 && meanLatencyScore >= analysis.holdOdds,
+      isAboveCeiling: settings.ceiling !== null && ceilingScore >= analysis.rollbackOdds,
+    },
+  };
+};
+
+/** Stands in for the streams of a latency metric without any analysed bound. */
+const EMPTY_STREAM = createSequentialTestState(null);
+
+const scoreStream = (stream: EvidenceStream, spec: PlannedCounter, context: AnalysisContext): ScoredStream => {
+  const { analysis, stepCount } = context;
+  const calibration = getMetricCalibration(analysis, spec.name);
+  const settings = buildEvidenceSettings(spec, calibration, stepCount, stream.latencyBound);
+  const evidenceScore = computeEvidenceScore(stream.evidence, settings);
+  const rollbackScore = countScoreOnlyIf(stream.evidence.subject.failures >= analysis.minFailures, evidenceScore);
+  const unadjustedEvidence = findEvidenceWithoutBurstAllowance(stream, calibration);
+  const unadjustedScore = unadjustedEvidence === null ? 0 : computeEvidenceScore(unadjustedEvidence, settings);
+  return { stream, settings, evidenceScore, rollbackScore, unadjustedScore };
+};
+
+/** Returns the weighted means of the streams' scores and the score of the mean latency. */
+const combineStreamsAndMean = (input: MetricInput, scored: readonly ScoredStream[]) => {
+  // A latency metric without any analysed bound has the neutral evidence score of 1.
+  const averageStreams = (scoreName: keyof Scores): number =>
+    scored.length === 0 ? 1 : sumBy(scored, (each) => getStreamWeight(each.stream, input) * each[scoreName]);
+  const { latencyProfiles } = input.state;
+  const meanLatencyScore = latencyProfiles === undefined ? 1 : computeMeanLatencyScore(latencyProfiles);
+  const meanWeight = getMeanLatencyWeight(input);
+  const fromMean = meanWeight * meanLatencyScore;
+  const fromStreams = (1 - meanWeight) * averageStreams('evidenceScore');
+  return {
+    evidenceScore: fromStreams + fromMean,
+    rollbackScore: (1 - meanWeight) * averageStreams('rollbackScore') + fromMean,
+    unadjustedScore: averageStreams('unadjustedScore'),
+    isMeanLatencyStrongest: fromMean > fromStreams,
+    meanLatencyScore,
+  };
+};
+
+/** The user's `bound` gets half of a latency metric's weight, and the other bounds share the rest. */
+const getStreamWeight = (stream: EvidenceStream, { spec, state: { streams } }: MetricInput): number => {
+  const hasUserBound = streams.some(({ latencyBound }) => isUserLatencyBound(latencyBound, spec));
+  if (!hasUserBound || streams.length === 1) return 1 / streams.length;
+  return isUserLatencyBound(stream.latencyBound, spec) ? 0.5 : 0.5 / (streams.length - 1);
+};
+
+/** The part of a latency metric's weight that the test of the mean gets. The histogram's bounds share the rest. */
+const MEAN_LATENCY_WEIGHT = 0.2;
+
+/** With the user's `bound`, only requests above it count. Without buckets, the mean is the only test. */
+const getMeanLatencyWeight = ({ spec, state }: MetricInput): number => {
+  if (spec.kind !== 'latency' || spec.bound !== null) return 0;
+  return hasOnlyMeanLatency(spec, state) ? 1 : MEAN_LATENCY_WEIGHT;
+};
+
+/** Prefers the user's `bound`, and then the bound that most requests exceeded, because rare events reveal little. */
+const findMostInformativeStream = ({ spec, state: { streams } }: MetricInput): EvidenceStream => {
+  const countFailures = ({ evidence }: EvidenceStream) => evidence.subject.failures + evidence.reference.failures;
+  const atUserBound = streams.find(({ latencyBound }) => isUserLatencyBound(latencyBound, spec));
+  return atUserBound ?? streams.toSorted((a, b) => countFailures(b) - countFailures(a))[0] ?? EMPTY_STREAM;
+};
+
+/** Returns a stream in which the user's `ceiling` is exceeded without blame for the new version, or null. */
+const findSharedCeilingBreach = ({ spec, state }: MetricInput, context: AnalysisContext): EvidenceStream | null => {
+  const calibration = getMetricCalibration(context.analysis, spec.name);
+  for (const stream of state.streams) {
+    if (isCanaryStillFailingEverything(stream, context)) continue;
+    const settings = buildEvidenceSettings(spec, calibration, context.stepCount, stream.latencyBound);
+    if (areBothVersionsAboveCeiling(stream.evidence, settings, context)) return stream;
+  }
+  return null;
+};
+
+/**
+ * True if both versions exceed the user's `ceiling`. The version under test must be significantly above it, and the
+ * other version above it over the same time.
+ *
+ * With little traffic, the other version may stay below the ceiling by chance. Until the maximum hold time has elapsed,
+ * the breach therefore also counts as shared unless the version under test is clearly worse. Without this rule, a
+ * shared incident (8 times the failures for 60s at 10 requests/s) rolled back one of nine good releases.
+ */
+const areBothVersionsAboveCeiling = (
+  evidence: Evidence,
+  settings: EvidenceSettings,
+  context: AnalysisContext,
+): boolean => {
+  const { ceiling } = settings;
+  const { analysis, stepCount, hasReachedMaxHold } = context;
+  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, stepCount) < analysis.rollbackOdds) return false;
+  const start = findStepWithStrongestEvidence(evidence, stepCount, 'ceiling');
+  if (start === null || start.referenceCounts.requests === 0) return false;
+  if (start.referenceCounts.failures > ceiling * start.referenceCounts.requests) return true;
+  if (hasReachedMaxHold) return false;
+  const withoutLimits = { ...settings, stepCount: 1, ceiling: null, floor: null };
+  return computeEvidenceScore({ ...evidence, starts: [start] }, withoutLimits) < analysis.holdOdds;
+};
+
+/** If stable fails this share of its requests, no canary can be shown to be worse by comparison. */
+const TOTAL_FAILURE_RATIO = 0.9;
+
+/**
+ * True if the canary still fails nearly every request after the maximum hold time. The `ceiling` then applies to the
+ * canary even if stable exceeds it too. When stable also fails every request, only the ceiling can show that the canary
+ * is no fix.
+ */
+const isCanaryStillFailingEverything = (
+  { latencyBound, evidence: { subject } }: EvidenceStream,
+  context: AnalysisContext,
+): boolean =>
+  context.hasReachedMaxHold &&
+  context.versionUnderTest === 'canary' &&
+  latencyBound === null &&
+  subject.failures >= TOTAL_FAILURE_RATIO * subject.requests;
