@@ -51,6 +51,7 @@ interface SweptRollout extends Omit<ClaimedRollout, 'startedAt'> {
 
 interface ClaimedResult extends Omit<ClaimedRelease, 'rollout'> {
   readonly rollout: ClaimedRollout | null;
+  readonly notAnalysedCause?: string | null;
   readonly warnings: readonly string[];
   readonly findings?: readonly { readonly rule: string; readonly message: string }[];
   readonly services?: readonly ClaimedRelease[];

@@ -51,6 +51,11 @@ export const listPodImages = ({ containers = [], initContainers = [] }: Recorded
 export const listWorkloadImages = (workload: RecordedObject | undefined): readonly string[] =>
   listPodImages(getPodTemplate(workload)?.spec);
 
+const withoutDefaultRegistry = (image: string): string => image.replace(/^(docker\.io\/)?(library\/)?/, '');
+
+export const hasAllImages = (actual: readonly string[], claimed: readonly string[]): boolean =>
+  claimed.every((image) => actual.map(withoutDefaultRegistry).includes(withoutDefaultRegistry(image)));
+
 /** A ReplicaSet has the name of its Deployment, followed by a hash. */
 export const findPodDeploymentName = ({ metadata }: RecordedObject): string | undefined =>
   metadata.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet')?.name.replace(/-[^-]+$/, '');

@@ -1,6 +1,7 @@
 // The audit with which every test of a whole release ends. test/README.md describes it.
 import { checkCounts } from './counts.ts';
 import { checkData } from './data.ts';
+import { checkHarm, type HarmLimit } from './harm.ts';
 import { checkLeftovers } from './leftovers.ts';
 import type { RecordedRun, WorldRecord } from './record.ts';
 import { checkSecrets } from './secrets.ts';
@@ -18,6 +19,7 @@ const CHECKS = {
   'version and weight': checkEachRun(checkVersionAndWeight),
   counts: checkEachRun(checkCounts),
   thresholds: checkEachRun(checkThresholds),
+  harm: checkEachRun(checkHarm),
   leftovers: checkEachRun(checkLeftovers),
   data: checkEachRun(checkData),
   secrets: checkSecrets,
@@ -27,8 +29,11 @@ export type AuditCheck = keyof typeof CHECKS;
 
 export const AUDIT_CHECKS = Object.keys(CHECKS) as readonly AuditCheck[];
 
-/** The checks that a test opts out of, each with the reason why the record cannot judge that test. */
-export type SkippedChecks = Partial<Record<AuditCheck, string>>;
+/** Says why the record cannot judge a test. For `harm`, it names the limit that lets a harmful version through. */
+export type SkipReason<Check extends AuditCheck> = Check extends 'harm' ? HarmLimit : string;
+
+/** The checks that a test opts out of. */
+export type SkippedChecks = { [Check in AuditCheck]?: SkipReason<Check> };
 
 export interface AuditFault {
   readonly check: AuditCheck;

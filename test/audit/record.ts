@@ -54,6 +54,8 @@ export interface RecordedRequest {
   readonly latencyMs: number;
   /** Set for a probe, a mirrored request or generated load. A metric may count it, although no user sent it. */
   readonly isSynthetic?: true;
+  /** Set if this client would fare the same on either version, as a bot does that asks for missing pages. */
+  readonly isCausedByClient?: true;
 }
 
 /** A finished step of the action, together with its post step. */

@@ -7,6 +7,7 @@ import {
   findPodDeploymentName,
   findWorkload,
   getPodTemplate,
+  hasAllImages,
   hasWriteTo,
   isControlPod,
   listPodImages,
@@ -67,11 +68,6 @@ const listServingPods = (state: ClusterState, { metadata }: RecordedObject): rea
     (pod) =>
       isServing(pod) && pod.metadata.namespace === metadata.namespace && findPodDeploymentName(pod) === metadata.name,
   );
-
-const withoutDefaultRegistry = (image: string): string => image.replace(/^(docker\.io\/)?(library\/)?/, '');
-
-const hasAllImages = (actual: readonly string[], claimed: readonly string[]): boolean =>
-  claimed.every((image) => actual.map(withoutDefaultRegistry).includes(withoutDefaultRegistry(image)));
 
 const checkImages = (state: ClusterState, stable: RecordedObject, claimed: readonly string[]): string[] => {
   const holders = [

@@ -43,10 +43,10 @@ const extractSourceAtCommit = (commit: string): string => {
   return join(folder, 'src');
 };
 
-/** A release is deterministic, so its outcome is cached under a hash of the action's and the application's source. */
+/** A release is deterministic, so its outcome is cached under a hash of the action, the application and the audit. */
 const createCacheFolder = (source: string): string => {
   const hash = createHash('sha256');
-  for (const folder of [source, join(ROOT, 'test/sandbox/app')])
+  for (const folder of [source, join(ROOT, 'test/sandbox/app'), join(ROOT, 'test/audit')])
     for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort())
       if (file.endsWith('.ts')) hash.update(readFileSync(join(folder, file)));
   const cache = join(CACHE_FOLDER, hash.digest('hex').slice(0, 12));
@@ -112,6 +112,18 @@ const buildScenarioCells = (
   ];
 };
 
+/** Counts the releases that fail the audit of harm, and lists their rows with one example each. */
+const formatHarmFaults = (outcomes: readonly BenchReleaseOutcome[]): string => {
+  const failed = outcomes.filter(({ harmFaults }) => harmFaults.length > 0);
+  const failedRows = Map.groupBy(failed, ({ scenario }) => scenario);
+  const lines = [`${failed.length} of ${outcomes.length} releases, in ${failedRows.size} rows, fail the audit of harm`];
+  for (const [scenario, releases] of failedRows) {
+    const failedSeeds = releases.map(({ seed }) => seed).join(', ');
+    lines.push(`- ${scenario} (seeds ${failedSeeds}): ${releases[0]?.harmFaults[0]}`);
+  }
+  return lines.join('\n');
+};
+
 const scenarios = (options.variants ? EXPORTER_SCENARIOS : APP_SCENARIOS).filter(
   ({ name, expect }) => new RegExp(options.only).test(name) && (!options.good || expect === 'promoted'),
 );
@@ -143,4 +155,5 @@ for (const [name, outcomes] of versions) {
   const good = outcomes.filter((outcome) => getExpectedStatus(outcome) === 'promoted');
   const warned = good.filter(({ hasBlindMetricsWarning }) => hasBlindMetricsWarning);
   process.stdout.write(`${name}: ${warned.length} of ${good.length} good releases were warned of blind metrics\n`);
+  process.stdout.write(`${name}: ${formatHarmFaults(outcomes)}\n`);
 }

@@ -4,6 +4,7 @@ import type { Sandbox } from '../sandbox/index.ts';
 import { createRandomStream } from '../sandbox/random.ts';
 import type { VirtualEnvironment } from '../sandbox/virtual/index.ts';
 import { applyExternalChange } from './changes.ts';
+import { findHarmLimit } from './invariants/analysis.ts';
 import { type ObjectJournal, startJournal } from './journal.ts';
 import { listRolloutLeftovers } from './leftovers.ts';
 import { type ActiveRun, type ExploreRunRequest, postCommandComment, startExploreRun } from './runs.ts';
@@ -219,7 +220,7 @@ export const runSchedule = async (virtual: VirtualEnvironment, schedule: Schedul
     try {
       const releases = await runAllReleases(scheduleRun);
       await waitForPodCleanup(scheduleRun.sandbox);
-      const auditFaults = auditRecord(scheduleRun.sandbox.recorder.read());
+      const auditFaults = auditRecord(scheduleRun.sandbox.recorder.read(), findHarmLimit(schedule));
       return { ...releases, ...collectTrace(scheduleRun, startedAt), auditFaults };
     } finally {
       scheduleRun.servers.api.stop();

@@ -7,6 +7,7 @@ import {
   auditRecord,
   formatAuditFaults,
   type SkippedChecks,
+  type SkipReason,
 } from '../audit/index.ts';
 import type { BackfillOptions } from './backfill.ts';
 import { backfillHistory } from './backfill.ts';
@@ -61,7 +62,10 @@ export interface Sandbox {
   /** Runs the action with this sandbox's kubeconfig and mock GitHub, unless the options override them. */
   run(options: ActionBundleOptions): Promise<RunResult>;
   /** Opts this test out of one check of the audit. The reason says why the record cannot judge the test. */
-  skipAuditCheck(check: AuditCheck, reason: string): void;
+  skipAuditCheck<Check extends AuditCheck>(check: Check, reason: SkipReason<Check>): void;
+  skipAuditChecks(checks: SkippedChecks): void;
+  /** Makes `stop` pass the audit's faults to `listener` instead of throwing. A benchmark counts them this way. */
+  onAuditFaults(listener: (faults: readonly AuditFault[]) => void): void;
   /** Stops the sandbox, and throws if the audit finds a fault. */
   stop(): Promise<void>;
   /** Stops the sandbox, and returns the audit's faults. */
@@ -111,6 +115,10 @@ const collectScrapeTargets = (
       }),
   );
 
+const throwAuditFaults = (faults: readonly AuditFault[]): void => {
+  if (faults.length > 0) throw new Error(formatAuditFaults(faults));
+};
+
 /** Starts a mock cluster, Prometheus, GitHub and user traffic in this process, on random ports of 127.0.0.1. */
 export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbox> => {
   const { namespace = 'shop', namespaces = ['shop'], pace = {}, seed = 1 } = options;
@@ -129,6 +137,7 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
   const kubeconfigPath = join(folder, 'kubeconfig');
   writeFileSync(kubeconfigPath, cluster.kubeconfig(), { mode: 0o600 });
   const skipped: SkippedChecks = {};
+  let handleFaults = throwAuditFaults;
   const close: Sandbox['close'] = async () => {
     traffic.stop();
     await Promise.all([cluster.stop(), prometheus.stop(), github.stop()]);
@@ -160,13 +169,16 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
     run: (run) =>
       recorder.runAndRecord({ ...run, github: run.github ?? github, env: { KUBECONFIG: kubeconfigPath, ...run.env } }),
     skipAuditCheck: (check, reason) => {
-      skipped[check] = reason;
+      Object.assign(skipped, { [check]: reason });
+    },
+    skipAuditChecks: (checks) => {
+      Object.assign(skipped, checks);
+    },
+    onAuditFaults: (listener) => {
+      handleFaults = listener;
     },
     close,
-    stop: async () => {
-      const faults = await close();
-      if (faults.length > 0) throw new Error(formatAuditFaults(faults));
-    },
+    stop: async () => handleFaults(await close()),
   };
 };
 

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import type { RuleId } from '../../src/base/findings/catalog/index.ts';
+import { HARM_LIMITS } from '../audit/harm.ts';
 import { AUDIT_CHECKS } from '../audit/index.ts';
 import type { Json, KubeObject } from '../sandbox/cluster/objects.ts';
 import { applySandboxMergePatch } from '../sandbox/cluster/patch.ts';
@@ -52,7 +53,9 @@ const SCENARIO_SCHEMA = STEP_SCHEMA.extend({
   /** The resource kinds that the cluster does not serve. */
   lacks: stringListSchema,
   /** The checks of the audit that cannot judge this scenario, each with the reason. */
-  skipAudit: z.partialRecord(z.enum(AUDIT_CHECKS), z.string()).default({}),
+  skipAudit: z.partialRecord(z.enum(AUDIT_CHECKS).exclude(['harm']), z.string()).default({}),
+  /** The limit of canary analysis that lets this scenario promote a harmful version. */
+  harmLimit: z.enum(HARM_LIMITS).optional(),
   /** The expected outcome, as `STATUS REASON-CODE`. */
   ends: z.string(),
   /** The expected subset of the `result` output. */

@@ -4,7 +4,6 @@ import { crc32 } from 'node:zlib';
 import { beforeEach, expect, test } from 'vitest';
 import { waitMs } from '../acceptance/harness/lifecycle.ts';
 import { inShop, type ReleaseRun, type Shop, type StepInputs } from '../acceptance/harness/shop.ts';
-import { AUDIT_CHECKS } from '../audit/index.ts';
 import { chooseCaseCount } from '../case-sampling.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { PrometheusOptions } from '../sandbox/prometheus/index.ts';
@@ -82,10 +81,8 @@ const registerScenarioTest = (file: string, index: number): void => {
   test(
     `${scenario.name}: ${scenario.scenario}`,
     inShop({ objects: [], prometheus: buildPrometheusOptions(scenario) }, async (shop) => {
-      for (const check of AUDIT_CHECKS) {
-        const reason = scenario.skipAudit[check];
-        if (reason !== undefined) shop.skipAuditCheck(check, reason);
-      }
+      shop.skipAuditChecks(scenario.skipAudit);
+      if (scenario.harmLimit !== undefined) shop.skipAuditCheck('harm', scenario.harmLimit);
       const namespacedObjects = scenario.objects.map(withDefaultNamespace);
       shop.cluster.apply(namespacedObjects.map(withoutPause));
       for (const kind of scenario.lacks) shop.cluster.unserved.add(kind);

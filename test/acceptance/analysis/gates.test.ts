@@ -56,6 +56,7 @@ describe('5xx responses that `failures` does not count', () => {
   ])('does not roll back for 5xx responses outside `failures` when %s', (_, metrics) =>
     inShopWithTraffic(async (shop) => {
       skipAuditOfCounts(shop);
+      shop.skipAuditCheck('harm', 'the team asked for it');
       expectStatus(
         await shop.release({ ...STEPS, image: BAD_IMAGE, metrics: toMetricsInput(...metrics) }),
         'promoted',

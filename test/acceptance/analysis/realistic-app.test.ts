@@ -10,6 +10,8 @@ const getSummaryAboveSteps = ({ run }: AppReleaseResult): string => run.summary.
 const buildPresetOverride = (key: string) => ({ inputs: { metrics: `- { preset: auto, ${key} }` } });
 
 describe('preset keys that turn a signal off', () => {
+  const ASKED_FOR = { harm: 'the team asked for it' } as const;
+
   test.each([
     ['client-errors: false', 'traefik/403-for-all'],
     ['unanswered: false', 'express/hangs-50%'],
@@ -17,12 +19,18 @@ describe('preset keys that turn a signal off', () => {
   ])('the preset key %s lets %s be promoted', async (key, name) => {
     const scenario = getScenario(name, { inputs: { ...buildPresetOverride(key).inputs, weights: '50' } });
 
-    expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({ status: 'promoted' });
+    expect(parseResultWithLastWeight(await runAppScenario(scenario, 1, ASKED_FOR))).toMatchObject({
+      status: 'promoted',
+    });
   });
 
   test('`overload: false` lets an overloaded canary pass every step', async () => {
     const { steps } = parseResultWithLastWeight(
-      await runAppScenario(getScenario('traefik/overloads-errors', buildPresetOverride('overload: false')), 1),
+      await runAppScenario(
+        getScenario('traefik/overloads-errors', buildPresetOverride('overload: false')),
+        1,
+        ASKED_FOR,
+      ),
     );
 
     expect(steps.map((step: { verdict: string }) => step.verdict)).toEqual(Array(5).fill('passed'));

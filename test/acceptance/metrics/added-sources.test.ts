@@ -22,6 +22,7 @@ const P99_QUERY = `- { name: p99, query: 'histogram_quantile(0.99, sum by (le) (
 const OWN_COUNTERS = `- { name: errors, requests: 'http_requests_total{${PODS}}', failures: 'http_requests_total{${PODS}, code=~"5.."}' }`;
 
 const APP = { name: 'app', expect: 'limit', rps: 20, errorRate: 0.001, historyMs: 360_000 } as const;
+const ASKED_FOR = { harmLimit: 'the team asked for it' } as const;
 const BEHIND_TRAEFIK = { routerExporter: 'traefik' } as const;
 const breakShare = (share: number, status: number) =>
   injectFault(matchShareOfRequests(share), respondWithStatus(status));
@@ -148,21 +149,21 @@ describe("with the team's own list", () => {
   });
 
   test.each<[string, Partial<Scenario>, string]>([
-    ['a rate within its threshold', { change: breakShare(0.03, STATUS_DROPS) }, toErrorQuery('10%')],
+    ['a rate within its threshold', { ...ASKED_FOR, change: breakShare(0.03, STATUS_DROPS) }, toErrorQuery('10%')],
     [
       'a rate within its threshold for the worst pod',
-      { change: breakShare(0.06, 500) },
+      { ...ASKED_FOR, change: breakShare(0.06, 500) },
       `- { name: errors, query: 'max(${ERROR_RATE.replaceAll('sum(', 'sum by (pod) (')}) or vector(0)', max: 25% }`,
     ],
     [
       'a slowdown, which it does not name',
-      { change: injectFault(matchEveryRequest, slowDownBy(3)) },
+      { ...ASKED_FOR, change: injectFault(matchEveryRequest, slowDownBy(3)) },
       toErrorQuery('1%'),
     ],
-    ['a 4xx, which it does not count', { change: breakShare(0.2, 404) }, toErrorQuery('1%')],
+    ['a 4xx, which it does not count', { ...ASKED_FOR, change: breakShare(0.2, 404) }, toErrorQuery('1%')],
     [
       'errors of a router that it lists as a dry run',
-      { change: breakShare(0.03, STATUS_DROPS) },
+      { ...ASKED_FOR, change: breakShare(0.03, STATUS_DROPS) },
       `${toErrorQuery('1%')}\n- { preset: traefik, dry-run: true }`,
     ],
     [

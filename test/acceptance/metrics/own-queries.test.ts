@@ -29,6 +29,8 @@ const slowerBy = (extraMs: number, forSeconds = Infinity): App => ({
   change: ({ ms }, { isNew, seconds }) => (isNew && seconds < forSeconds ? { ms: ms + extraMs, harmed: true } : null),
 });
 
+const askedFor = (app: App): App => ({ ...app, harmLimit: 'the team asked for it' });
+
 const WITH_LOAD: App = {
   inputs: { load: '- { path: /missing, status: 404 }' },
   extraRbacRules: [{ apiGroups: [''], resources: ['pods/proxy'], verbs: ['get'] }],
@@ -71,11 +73,11 @@ describe('a recognised query', () => {
   });
 
   test.each<[string, object, App]>([
-    ['new errors within the threshold', { ...errorRate(), max: '5%' }, answering(500, 0.02)],
-    ['a slowdown within the threshold', quantile(0.5), slowerBy(150)],
+    ['new errors within the threshold', { ...errorRate(), max: '5%' }, askedFor(answering(500, 0.02))],
+    ['a slowdown within the threshold', quantile(0.5), askedFor(slowerBy(150))],
     ['a slow start that leaves the first median within the threshold', quantile(0.5), slowerBy(800, 15)],
     ['a spike that `failure-limit` tolerates', { ...quantile(), 'failure-limit': 2 }, slowerBy(800, 10)],
-    ['404s, which the query does not count', errorRate(), answering(404, 0.2)],
+    ['404s, which the query does not count', errorRate(), askedFor(answering(404, 0.2))],
     ['one request in ten seconds', errorRate(), { rps: 0.1 }],
     ['all traffic at once', errorRate(), { inputs: { weights: '100' } }],
   ])('promotes a version with %s', async (_, metric, app) => {
@@ -221,7 +223,7 @@ describe('a query without a placeholder, or with a threshold out of reach', () =
     ['the canary by its name', 'pod=~"checkout-canary-.*"'],
   ])('applies the threshold of a query on %s, without a warning in the headline', async (_, selector) => {
     const metric = { ...errorRate(selector), name: 'my gate', max: '10%' };
-    const within = await release([metric], answering(500, 0.02));
+    const within = await release([metric], askedFor(answering(500, 0.02)));
 
     expect(within.status, within.reason).toBe('promoted');
     expect(within.headline).not.toContain('my gate');

@@ -52,6 +52,7 @@ describe.concurrent('a cohort (`match`)', () => {
   test(
     "reports a cohort's higher error rate, but does not count it as evidence at later weights",
     inShopWithMatchedUsers(async (shop) => {
+      shop.skipAuditCheck('harm', 'within a stated tolerance');
       const run = startShopRelease(shop, MATCH_INPUTS);
       await run.waitForLogLine(AT_WEIGHT_0);
       // A pod's first scrape is not counted, because it may hold requests to the preview.

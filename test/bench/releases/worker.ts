@@ -4,12 +4,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { AUDIT_CHECKS } from '../../audit/index.ts';
+import { AUDIT_CHECKS, type AuditFault } from '../../audit/index.ts';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import { APP_SCENARIOS, EXPORTER_SCENARIOS } from '../../sandbox/app/scenarios.ts';
 import { startVirtualTime } from '../../sandbox/virtual/index.ts';
 
-const UNAUDITED = Object.fromEntries(AUDIT_CHECKS.map((check) => [check, 'a benchmark measures, and must not stop']));
+const ALL_BUT_HARM = Object.fromEntries(
+  AUDIT_CHECKS.filter((check) => check !== 'harm').map((check) => [check, 'the benchmark reports only harm']),
+);
 
 export interface BenchReleaseTask {
   readonly scenario: string;
@@ -24,6 +26,8 @@ export interface BenchReleaseOutcome extends BenchReleaseTask {
   readonly weight: number;
   readonly seconds: number;
   readonly harmed: number;
+  /** What the audit of harm found. It is empty unless a harmful version was promoted, and no limit is named. */
+  readonly harmFaults: readonly string[];
   readonly hasBlindMetricsWarning: boolean;
   readonly summary: string;
 }
@@ -53,8 +57,13 @@ process.on('message', async (task: BenchReleaseTask) => {
   const scenario = [...APP_SCENARIOS, ...EXPORTER_SCENARIOS].find(({ name }) => name === task.scenario);
   if (scenario === undefined) throw new Error(`no scenario ${task.scenario}`);
   await virtual.restart(task.seed);
+  let harmFaults: readonly string[] = [];
+  // A scenario's earlier release is audited first, so the faults of its own release remain.
+  const keepFaults = (faults: readonly AuditFault[]): void => {
+    harmFaults = faults.map(({ text }) => text);
+  };
   const { run, seconds, harmed } = await virtual.during(() =>
-    runAppScenario({ ...scenario, extraRbacRules }, task.seed, UNAUDITED),
+    runAppScenario({ ...scenario, extraRbacRules }, task.seed, ALL_BUT_HARM, keepFaults),
   );
   if (run.outputs['result'] === undefined) throw new Error(`${task.scenario}, seed ${task.seed}:\n${run.stdout}`);
   const { status, reasonCode, reason, steps } = JSON.parse(run.outputs['result']);
@@ -67,6 +76,7 @@ process.on('message', async (task: BenchReleaseTask) => {
     weight,
     seconds,
     harmed,
+    harmFaults,
     hasBlindMetricsWarning: run.stdout.includes('Metrics may be blind'),
     summary: run.summary,
   };

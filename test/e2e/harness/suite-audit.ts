@@ -1,7 +1,7 @@
 // Collects the runs that a suite starts, wherever it starts them, so that they can be audited afterwards.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AUDIT_CHECKS, type AuditCheck, auditRecord, type SkippedChecks } from '../../audit/index.ts';
+import { AUDIT_CHECKS, type AuditCheck, auditRecord, type SkippedChecks, type SkipReason } from '../../audit/index.ts';
 import type { RecordedRun, WorldRecord } from '../../audit/record.ts';
 import type { SuiteAssertions } from './claims.ts';
 import type { E2eGitHubMock } from './github.ts';
@@ -40,8 +40,12 @@ const getNamespaceRuns = (namespace: string): NamespaceRuns => {
 };
 
 /** Opts the case in this namespace out of one check. The reason says why the record cannot judge it. */
-export const skipE2eAuditCheck = (namespace: string, check: AuditCheck, reason: string): void => {
-  getNamespaceRuns(namespace).skipped[check] = reason;
+export const skipE2eAuditCheck = <Check extends AuditCheck>(
+  namespace: string,
+  check: Check,
+  reason: SkipReason<Check>,
+): void => {
+  Object.assign(getNamespaceRuns(namespace).skipped, { [check]: reason });
 };
 
 /** Call this when a run starts. It returns the function to call when that run has ended. */

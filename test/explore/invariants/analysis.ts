@@ -1,6 +1,13 @@
 import { CLUSTER_BLAMED } from '../../acceptance/harness/log-lines.ts';
+import type { SkippedChecks } from '../../audit/index.ts';
 import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
-import { CLUSTER_CHANGES, hasBadVersion, type NewVersionBehaviour, type ReleaseShape } from '../schedule.ts';
+import {
+  CLUSTER_CHANGES,
+  hasBadVersion,
+  type NewVersionBehaviour,
+  type ReleaseShape,
+  type Schedule,
+} from '../schedule.ts';
 import { getImageForBehaviour, SHOP_STABLE_IMAGE } from '../shop.ts';
 import type { ScheduleTrace } from '../trace.ts';
 import {
@@ -31,6 +38,17 @@ const DETECTING_METRICS: Readonly<Record<NewVersionBehaviour, readonly ReleaseSh
 
 const isFaultDetectable = ({ schedule: { app, shape } }: ScheduleTrace): boolean =>
   DETECTING_METRICS[app].includes(shape.metrics);
+
+/** Names the limit that lets this schedule promote a harmful version, if there is one. */
+export const findHarmLimit = (schedule: Schedule): Pick<SkippedChecks, 'harm'> => {
+  const { app, shape } = schedule;
+  // An incident gives the pods of both versions one error rate, and can outlast these short releases.
+  if (schedulesAnyChange(schedule, 'incident')) return { harm: 'nothing measurable differed' };
+  if (app === 'good' || DETECTING_METRICS[app].includes(shape.metrics)) return {};
+  if (app === 'fails a fifth' || shape.metrics === 'none') return { harm: 'too few requests' };
+  // The list in `metrics` leaves out what this version gets wrong.
+  return { harm: 'the team asked for it' };
+};
 
 const badVersionIsNeverPromoted: Invariant = {
   description: 'a version that fails far more than stable is never promoted',

@@ -238,10 +238,22 @@ const logResponse = (state: AppState, pod: Pod, response: Response, userAgent: s
     state.platform.writeLog?.(pod.name, at, line);
 };
 
-const recordResponse = (state: AppState, { pod, service }: Destination, response: Response, now: number): void => {
+const recordResponse = (
+  state: AppState,
+  { pod, service }: Destination,
+  response: Response,
+  now: number,
+  isCausedByClient: boolean,
+): void => {
   const finalResponse = response.code === STATUS_HANGS ? { ...response, ms: CLIENT_TIMEOUT_MS } : response;
   const { code, ms } = finalResponse;
-  state.platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms });
+  state.platform.onRequest?.({
+    at: now,
+    pod: pod.name,
+    code,
+    latencyMs: ms,
+    ...(isCausedByClient && { isCausedByClient }),
+  });
   const finish = (at: number): void => {
     logResponse(state, pod, finalResponse, 'Mozilla/5.0 (X11; Linux x86_64)', at);
     const isNewConnection = state.random.workers() < NEW_CONNECTION_SHARE;
@@ -309,7 +321,7 @@ const serveUsers = (state: AppState, backends: readonly AppBackend[], now: numbe
     if (scenario.queueTimeoutMs !== undefined)
       response = waitInQueue(pod, response, now - (TICK_MS * remaining) / arrivals, scenario.queueTimeoutMs);
     totals.harmed += Number(response.harmed === true);
-    recordResponse(state, destination, response, now);
+    recordResponse(state, destination, response, now, visitor?.isFailing === true);
   }
 };
 
@@ -322,7 +334,7 @@ const serveExtraClient = (state: AppState, backends: readonly AppBackend[], now:
   for (let remaining = drawArrivalCount(state, client.rps); remaining > 0; remaining -= 1) {
     const destination = isStuck ? { pod: firstNewPod, service: CANARY_SERVICE } : pickDestination(state, backends);
     if (destination !== null)
-      recordResponse(state, destination, { ...client, ms: drawLatencyMs(state, client.ms) }, now);
+      recordResponse(state, destination, { ...client, ms: drawLatencyMs(state, client.ms) }, now, true);
   }
 };
 

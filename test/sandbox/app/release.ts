@@ -3,7 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { AUDIT_CHECKS, type SkippedChecks } from '../../audit/index.ts';
+import type { AuditFault, SkippedChecks } from '../../audit/index.ts';
 import type { RbacRule } from '../cluster/access.ts';
 import { isSandboxPodReady } from '../cluster/kubelet.ts';
 import { appendLogLine, restartContainerLog } from '../cluster/logs.ts';
@@ -170,6 +170,7 @@ export const runWithUserTraffic = async <Value>(
   const prometheus = { scrapeIntervalMs: NEVER_MS, ...scenario.prometheus, ...(hasReplicas && { replicas }) };
   const sandbox = await startSandbox({ ...options, pace, prometheus });
   sandbox.recorder.scrapeIntervalMs = scrapeMs;
+  if (scenario.harmLimit !== undefined) sandbox.skipAuditCheck('harm', scenario.harmLimit);
   sandbox.cluster.apply(deployed.objects);
   await sleep(HISTORY_MS + pace.startDelayMs + 5_000);
   const { others = [] } = deployed;
@@ -224,10 +225,12 @@ export const runAppScenario = async (
   scenario: Scenario,
   seed: number,
   skipped: SkippedChecks = {},
+  onAuditFaults?: (faults: readonly AuditFault[]) => void,
 ): Promise<AppReleaseResult> => {
   const { earlierRelease, change: _change, ...service } = scenario;
   const release = (app: AppSandbox): Promise<AppReleaseResult> => {
-    for (const check of AUDIT_CHECKS) if (skipped[check]) app.sandbox.skipAuditCheck(check, skipped[check]);
+    app.sandbox.skipAuditChecks(skipped);
+    if (onAuditFaults !== undefined) app.sandbox.onAuditFaults(onAuditFaults);
     return app.release();
   };
   if (earlierRelease === undefined) return runWithRealisticApp(scenario, seed, release);

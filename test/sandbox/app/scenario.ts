@@ -1,3 +1,4 @@
+import type { HarmLimit } from '../../audit/harm.ts';
 import type { RbacRule } from '../cluster/access.ts';
 import type { ExposedSample } from '../counters.ts';
 import type { PrometheusOptions } from '../prometheus/index.ts';
@@ -92,6 +93,8 @@ export interface Scenario {
   readonly name: string;
   /** The correct outcome. `limit` means that request counts cannot decide it (docs/concepts/analysis-limits.md). */
   readonly expect: 'promoted' | 'rolled-back' | 'limit';
+  /** The limit that lets this harmful version through. Without one, its promotion fails the audit. */
+  readonly harmLimit?: HarmLimit;
   /** A pattern that the job summary must match as well. */
   readonly summaryPattern?: RegExp;
   /** User requests per second. Defaults to 50. */

@@ -252,6 +252,7 @@ export const EXPORTER_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('root-probe/equal-0.5rps', { probePath: '/', routes: ROUTES_WITH_ROOT, rps: 0.5 }),
   buildGoodRelease('bound-500ms/3x-slower-below-it', {
     ...{ change: slowDownHarmlessly(3), routes: buildSingleRoute(40), spread: 0.2 },
+    harmLimit: 'the team asked for it',
     inputs: { metrics: '- { preset: auto, bound: 500ms }' },
   }),
   buildBadRelease('bound-500ms/450ms-to-550ms', injectFault(matchEveryRequest, slowDownBy(550 / 450)), {
