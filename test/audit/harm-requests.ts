@@ -125,12 +125,10 @@ export const listReferences = (
   sample: Requests,
 ): readonly Requests[] => {
   const from = sample[0]?.at ?? 0;
-  const references = [
-    history,
-    oldVersion.filter(({ at }) => at >= from),
-    oldVersion.slice(-LATEST_REQUESTS),
-    // A control that has warmed up does not excuse a version that stays cold.
-    control.slice(-Math.max(MIN_REQUESTS, Math.ceil(control.length / 2))),
-  ];
+  const references = [history, oldVersion.filter(({ at }) => at >= from), oldVersion.slice(-LATEST_REQUESTS)];
+  // A short control cannot show whether its slowness would have ended. It excuses nothing that the release is known to
+  // have caused. Only its later half counts, so a control that has warmed up does not excuse a version that stays cold.
+  const isReleasesFault = sample.filter(({ isCausedByRelease }) => isCausedByRelease).length > sample.length / 2;
+  if (!isReleasesFault) references.push(control.slice(-Math.max(MIN_REQUESTS, Math.ceil(control.length / 2))));
   return references.filter(({ length }) => length >= MIN_REQUESTS);
 };

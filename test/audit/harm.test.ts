@@ -141,6 +141,16 @@ describe('a green run fails if the new version', () => {
       { change: onCanary(({ random }) => random() < 0.03 && { latencyMs: 400 }) },
     ],
     [
+      'is known to cause a slowness that a control has too',
+      {
+        hasControl: true,
+        change: onFreshPods(({ pod, latencyMs }) => ({
+          latencyMs: 3 * latencyMs,
+          ...(pod === 'canary' && { isCausedByRelease: true }),
+        })),
+      },
+    ],
+    [
       'stays cold, although a control warms up',
       { hasControl: true, change: (request) => onCanary(slowDown(5))(request) || onFreshPods(warmUp(100))(request) },
     ],

@@ -56,6 +56,8 @@ export interface RecordedRequest {
   readonly isSynthetic?: true;
   /** Set if this client would fare the same on either version, as a bot does that asks for missing pages. */
   readonly isCausedByClient?: true;
+  /** Set if the world knows that the release made this response worse. Only a simulated app knows that. */
+  readonly isCausedByRelease?: true;
 }
 
 /** A finished step of the action, together with its post step. */

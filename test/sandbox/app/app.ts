@@ -246,14 +246,9 @@ const recordResponse = (
   isCausedByClient: boolean,
 ): void => {
   const finalResponse = response.code === STATUS_HANGS ? { ...response, ms: CLIENT_TIMEOUT_MS } : response;
-  const { code, ms } = finalResponse;
-  state.platform.onRequest?.({
-    at: now,
-    pod: pod.name,
-    code,
-    latencyMs: ms,
-    ...(isCausedByClient && { isCausedByClient }),
-  });
+  const { code, ms, harmed } = finalResponse;
+  const causes = { ...(isCausedByClient && { isCausedByClient }), ...(harmed && { isCausedByRelease: harmed }) };
+  state.platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms, ...causes });
   const finish = (at: number): void => {
     logResponse(state, pod, finalResponse, 'Mozilla/5.0 (X11; Linux x86_64)', at);
     const isNewConnection = state.random.workers() < NEW_CONNECTION_SHARE;
