@@ -16,7 +16,14 @@ const ERRORS_PER_SECOND_METRIC = `- name: errors per second
   query: sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) or vector(0)
   max: 1`;
 
-const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: StepInputs })[] = [
+interface AuditedDefect extends Defect {
+  readonly check: AuditCheck;
+  /** Set if the defect promotes the bad version, which fails the audit of harm too. */
+  readonly promotesHarm?: true;
+  readonly inputs: StepInputs;
+}
+
+const CASES: readonly AuditedDefect[] = [
   {
     check: 'version and weight',
     name: 'the log gives twice the weight',
@@ -35,6 +42,7 @@ const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: S
   },
   {
     check: 'thresholds',
+    promotesHarm: true,
     name: '`max` is read a thousand times too high',
     file: 'src/config/metrics/thresholds.ts',
     find: "readNumber('max')",
@@ -70,19 +78,22 @@ afterEach(async () => {
   await startVirtualTime(() => runAction(startActionProcess()));
 });
 
-test.each(CASES)('the audit of $check catches this defect: $name', async ({ check, inputs, ...defect }) => {
-  expect(await listFailedChecks(inputs)).toEqual([]);
+test.each(CASES)(
+  'the audit of $check catches this defect: $name',
+  async ({ check, promotesHarm, inputs, ...defect }) => {
+    expect(await listFailedChecks(inputs)).toEqual([]);
 
-  const { source, uproot } = plantDefect(defect);
-  try {
-    const program = (await import(source)) as { readonly runAction: typeof runAction };
-    const start = (await import(join(dirname(source), 'start.ts'))) as {
-      readonly startActionProcess: typeof startActionProcess;
-    };
-    await startVirtualTime(() => program.runAction(start.startActionProcess()));
+    const { source, uproot } = plantDefect(defect);
+    try {
+      const program = (await import(source)) as { readonly runAction: typeof runAction };
+      const start = (await import(join(dirname(source), 'start.ts'))) as {
+        readonly startActionProcess: typeof startActionProcess;
+      };
+      await startVirtualTime(() => program.runAction(start.startActionProcess()));
 
-    expect(await listFailedChecks(inputs)).toEqual([check]);
-  } finally {
-    uproot();
-  }
-});
+      expect(await listFailedChecks(inputs)).toEqual(promotesHarm ? [check, 'harm'] : [check]);
+    } finally {
+      uproot();
+    }
+  },
+);
