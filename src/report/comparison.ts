@@ -27,7 +27,7 @@ import { isClientError } from '../base/promql/statuses.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
 import { formatLatencyQuantile, formatMeanLatency, wereProbesDisproved } from '../core/analysis/figures.ts';
-import { sumLoadCounts } from '../core/analysis/load.ts';
+import { measureLoadLatency, sumLoadCounts } from '../core/analysis/load.ts';
 import { wereCallsCancelled } from './client-errors.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import type { InlineText } from './inline.ts';
@@ -274,7 +274,12 @@ export const buildLatencyRows = (
 export const buildLoadRows = ({ checks: { load } }: Rollout): readonly ComparisonRow[] => {
   if (load === undefined) return [];
   const counts = sumLoadCounts(load, 'errors');
-  return buildRow(getMetricTitle([], formatLoadMetricName('errors')), (version) => formatCounts(counts[version]));
+  const means = measureLoadLatency(load);
+  const latencyTitle = `${getMetricTitle([], formatLoadMetricName('latency'))}, mean`;
+  return [
+    ...buildRow(getMetricTitle([], formatLoadMetricName('errors')), (version) => formatCounts(counts[version])),
+    ...buildRow(latencyTitle, (version) => means && formatNumber(means[version], 'ms')),
+  ];
 };
 
 /** Lists the figures that show a failure which the metric's column may not, such as a slowdown below the p99. */

@@ -44,19 +44,13 @@ export const describeLoadFailure = (metric: string): InlineText | null => {
   return signal === undefined ? null : inlineText`${LOAD_FAILURE_TEXTS[signal]}`;
 };
 
-/**
- * Describes the responses to generated requests over the whole rollout, with one line each for errors, latency and body
- * size.
- */
-export const describeLoadResults = ({ checks: { load } }: Rollout): readonly InlineText[] =>
-  LOAD_SIGNALS.flatMap((signal) => {
-    const totals = load === undefined ? null : sumLoadCounts(load, signal);
-    if (totals === null || totals.canary.requests === 0) return [];
-    const failureWord = { errors: 'failed', latency: 'slow', size: 'too small' }[signal];
-    return [
-      inlineText`${boldText(inlineText`${getMetricTitle([], formatLoadMetricName(signal))}`)}: ${formatFailureRates(totals)} ${failureWord}.`,
-    ];
-  });
+/** Describes the body sizes of the responses to generated requests. Their errors and latency are in the table. */
+export const describeLoadResults = ({ checks: { load } }: Rollout): readonly InlineText[] => {
+  const counts = load === undefined ? null : sumLoadCounts(load, 'size');
+  if (counts === null || counts.canary.requests === 0) return [];
+  const title = boldText(inlineText`${getMetricTitle([], formatLoadMetricName('size'))}`);
+  return [inlineText`${title}: ${formatFailureRates(counts)} too small.`];
+};
 
 /** The counts of one `load` request over the whole rollout, as shown in the `result` output. */
 export type ResultLoad = { readonly request: string } & Readonly<

@@ -159,11 +159,33 @@ export const formatLoadMetricName = (signal: LoadSignal): string => `load: ${sig
 
 const recentValuesSchema = z.array(countSchema).max(100);
 
+/** The latency of generated requests is kept for this many windows of ten rounds, which is about four minutes. */
+export const MAX_LATENCY_WINDOWS = 24;
+
+const latencyWindowSchema = z.object({
+  rounds: countSchema,
+  canaryMs: countSchema,
+  stableMs: countSchema,
+  squaredDifferences: countSchema,
+});
+/** For consecutive rounds, the sums of each version's mean latency and of the squared difference between the two. */
+export type LatencyWindow = Infer<typeof latencyWindowSchema>;
+
+const loadLatencySchema = z.object({
+  /** When the measured canary pods got their first generated request. */
+  podsSince: z.number().finite(),
+  updatedAt: instantSchema,
+  windows: z.array(latencyWindowSchema).max(MAX_LATENCY_WINDOWS),
+});
+export type LoadLatency = Infer<typeof loadLatencySchema>;
+
 const requestStateSchema = z.object({
   /** The statistical evidence that the canary's responses fail more often than stable's. */
   errors: evidenceSchema,
-  /** The statistical evidence that the canary's responses are too slow more often than stable's. */
-  latency: evidenceSchema,
+  /** The responses that exceeded stable's median by more than the tolerances. They are only reported. */
+  latency: evidenceSchema.pick({ subject: true, reference: true }),
+  /** The recent mean latencies, which decide. Unset until a canary pod is past its cold start. */
+  meanLatency: loadLatencySchema.exactOptional(),
   /** The statistical evidence that the canary's response bodies are too small more often than stable's. */
   size: evidenceSchema,
   /** The latencies in ms of stable's latest successful responses. */

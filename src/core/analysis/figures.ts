@@ -6,7 +6,7 @@ export { hasUncountedCanaryGap } from './counting/gap.ts';
 export { getMsPerHistogramUnit, hasOnlyMeanLatency } from './counting/histograms.ts';
 export { countAllRequests } from './counting/service-counts.ts';
 export { hasTooManyFalsePositives } from './forecast/backtest.ts';
-export { compareMeanLatency } from './questions/speed/slowdown.ts';
+export { compareMeanLatency } from './questions/speed/mean-latency.ts';
 export { formatFailureRates, OTHER_BUCKETS_NOTE, POD_NAME_PATTERN } from './questions/verdict-text.ts';
 export { RELEVANT_SLOWDOWN } from './statistics/tolerances.ts';
 export { computeMeanLatency, formatLatencyQuantile, formatMeanLatency } from './windows/latency-figures.ts';

@@ -3,5 +3,6 @@ export {
   analyseLoadTestRound,
   describeLoadError,
   INITIAL_LOAD_STATE,
+  measureLoadLatency,
   sumLoadCounts,
 } from './questions/load.ts';

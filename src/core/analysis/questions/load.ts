@@ -1,10 +1,9 @@
-// Compares both versions' responses to the generated requests of `load`, with the same sequential test as for metrics.
+// Compares both versions' responses to the generated requests of `load`, with the same tests as for metrics.
 
-import type { CountsByVersion, RequestCounts } from '../../../base/model/evidence.ts';
+import type { CountsByVersion, Evidence, RequestCounts } from '../../../base/model/evidence.ts';
 import {
   formatLoadRequest,
   LOAD_ROUND_MS,
-  LOAD_SIGNALS,
   type LoadRequestResult,
   type LoadRound,
   type LoadSignal,
@@ -18,33 +17,35 @@ import { formatCount, formatDuration, formatNumber } from '../../../base/util/fo
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import {
+  addRequestCounts,
   buildSimpleSettings,
   computeEvidenceScore,
   type EvidenceSettings,
   NO_EVIDENCE,
   sumRequestCounts,
   updateEvidence,
+  ZERO_COUNTS,
 } from '../statistics/evidence.ts';
+import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
+import { addLatencyRound, computeLoadMeans, findLoadSlowdown, type LoadMeans } from './speed/load-latency.ts';
+import { computeMinIncrease } from './speed/mean-latency.ts';
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
-/**
- * A response is slow if it takes more than twice stable's median, and exceeds that median by over 100 ms. A body has
- * shrunk if it is under a quarter of stable's median size, and is either empty or over 64 bytes smaller.
- */
-const SLOW_RESPONSE = { factor: 2, ms: 100 } as const;
+/** A body has shrunk if it is under a quarter of stable's median size, and is either empty or over 64 bytes smaller. */
 const SHRUNK_BODY = { factor: 4, bytes: 64 } as const;
 /** Stable's median latency and body size are computed from this many of its latest responses. */
 const MEDIAN_SAMPLE_SIZE = 15;
 
+const COUNTED_SIGNALS = ['errors', 'size'] as const satisfies readonly LoadSignal[];
+type CountedSignal = (typeof COUNTED_SIGNALS)[number];
+
 /**
- * The test settings for the errors, latency and body size of generated requests. The canary may fail `tolerance` times
- * as often as stable. One round of requests counts as at most `perRound` failures, because one pause of a pod fails
- * many requests at once. The cap does not bias the test, which depends only on how the failures split between the
- * versions.
+ * The test settings for the errors and body size of generated requests. The canary may fail `tolerance` times as often
+ * as stable. One round of requests counts as at most `perRound` failures, because one pause of a pod fails many
+ * requests at once. The cap does not bias the test, which depends only on how the failures split between the versions.
  */
-const SIGNAL_TESTS: Readonly<Record<LoadSignal, { readonly tolerance: number; readonly perRound: number }>> = {
+const SIGNAL_TESTS: Readonly<Record<CountedSignal, { readonly tolerance: number; readonly perRound: number }>> = {
   errors: { tolerance: 1.1, perRound: 2 },
-  latency: { tolerance: 2, perRound: 1 },
   size: { tolerance: 1.5, perRound: 3 },
 };
 /**
@@ -58,12 +59,12 @@ const MAX_STEP_TESTS = 4;
  */
 const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
 
-const buildLoadTestSettings = (signal: LoadSignal, dispersion = 1): EvidenceSettings =>
+const buildLoadTestSettings = (signal: CountedSignal, dispersion = 1): EvidenceSettings =>
   buildSimpleSettings(SIGNAL_TESTS[signal].tolerance, dispersion, MAX_STEP_TESTS);
 
 const INITIAL_REQUEST_STATE: RequestState = {
   errors: NO_EVIDENCE,
-  latency: NO_EVIDENCE,
+  latency: { subject: ZERO_COUNTS, reference: ZERO_COUNTS },
   size: NO_EVIDENCE,
   stableLatencies: [],
   stableSizes: [],
@@ -94,21 +95,14 @@ export const describeLoadError = (
 const computeMedian = (values: readonly number[]): number | null =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? null;
 
-/** Returns the highest latency that does not count as slow, or null if latency is not compared. */
-const computeSlowResponseLimit = (request: PlannedRequest, { stableLatencies }: RequestState): Ms | null => {
-  const stableMedian = request.comparesLatency ? computeMedian(stableLatencies) : null;
-  return stableMedian === null ? null : Math.max(SLOW_RESPONSE.factor * stableMedian, stableMedian + SLOW_RESPONSE.ms);
-};
-
-/**
- * Returns the smallest acceptable body size. Returns null if no minimum is configured and stable has not responded yet.
- */
-const computeMinBodySize = ({ minResponseBytes }: PlannedRequest, { stableSizes }: RequestState): number | null => {
+/** Returns the smallest acceptable body size, or null if none is configured and stable has not responded yet. */
+const computeMinBodySize = ({ minResponseBytes }: PlannedRequest, stableSizes: readonly number[]): number | null => {
+  if (minResponseBytes !== null) return minResponseBytes;
   const stableMedian = computeMedian(stableSizes);
-  if (minResponseBytes !== null || stableMedian === null) return minResponseBytes;
-  return stableMedian === 0
-    ? 0
-    : Math.max(1, Math.min(Math.ceil(stableMedian / SHRUNK_BODY.factor), stableMedian - SHRUNK_BODY.bytes));
+  if (stableMedian === null) return null;
+  if (stableMedian === 0) return 0;
+  const limit = Math.min(Math.ceil(stableMedian / SHRUNK_BODY.factor), stableMedian - SHRUNK_BODY.bytes);
+  return Math.max(1, limit);
 };
 
 const getResponseBytes = ({ response }: LoadRequestResult): number =>
@@ -121,87 +115,145 @@ export interface LoadAnalysisOptions {
   readonly step: number;
 }
 
-/**
- * Adds one round of responses to the evidence for one generated request. Both versions are tested against the same
- * latency and size limits, so variation that stable also shows is not evidence against the canary.
- */
-const updateLoadRequestState = (
-  before: RequestState,
+type ResultTest = (result: LoadRequestResult) => boolean;
+
+const countByVersion = (results: readonly LoadRequestResult[], isBad: ResultTest): CountsByVersion => {
+  const count = (version: VersionRole): RequestCounts => {
+    const own = results.filter((result) => result.version === version);
+    return { requests: own.length, failures: own.filter(isBad).length };
+  };
+  return { canary: count('canary'), stable: count('stable') };
+};
+
+const addEvidence = (before: Evidence, signal: CountedSignal, counts: CountsByVersion, step: number): Evidence => {
+  const { canary, stable } = counts;
+  const dispersion = Math.max(1, (canary.failures + stable.failures) / SIGNAL_TESTS[signal].perRound);
+  const observation = { step: step + 1, subject: canary, reference: stable };
+  return updateEvidence(before, observation, buildLoadTestSettings(signal, dispersion));
+};
+
+/** Returns the latest values of stable's responses, from which its median is computed. */
+const appendStableValues = (
+  values: readonly number[],
+  successes: readonly LoadRequestResult[],
+  getValue: (result: LoadRequestResult) => number,
+): readonly number[] =>
+  [...values, ...successes.filter(({ version }) => version === 'stable').map(getValue)].slice(-MEDIAN_SAMPLE_SIZE);
+
+const withErrors = (
+  state: RequestState,
   request: PlannedRequest,
   results: readonly LoadRequestResult[],
-  options: LoadAnalysisOptions,
+  step: number,
 ): RequestState => {
-  const describeFailure = ({ response }: LoadRequestResult): string | null => describeLoadError(request, response);
-  const isFailure = (result: LoadRequestResult): boolean => describeFailure(result) !== null;
-  const successes = results.filter((result) => !isFailure(result));
-  const stableSuccesses = successes.filter(({ version }) => version === 'stable');
-  const stableLatencies = [...before.stableLatencies, ...stableSuccesses.map(({ latencyMs }) => latencyMs)];
-  const stableSizes = [...before.stableSizes, ...stableSuccesses.map(getResponseBytes)].slice(-MEDIAN_SAMPLE_SIZE);
-  const state = { ...before, stableLatencies: stableLatencies.slice(-MEDIAN_SAMPLE_SIZE), stableSizes };
-  const addEvidence = (signal: LoadSignal, tested: typeof results, isBad: typeof isFailure): void => {
-    const count = (version: VersionRole): RequestCounts => {
-      const own = tested.filter((result) => result.version === version);
-      return { requests: own.length, failures: own.filter(isBad).length };
-    };
-    const observation = { step: options.step + 1, subject: count('canary'), reference: count('stable') };
-    const dispersion = Math.max(1, tested.filter(isBad).length / SIGNAL_TESTS[signal].perRound);
-    state[signal] = updateEvidence(state[signal], observation, buildLoadTestSettings(signal, dispersion));
-  };
+  const isFailure: ResultTest = ({ response }) => describeLoadError(request, response) !== null;
+  const errors = addEvidence(state.errors, 'errors', countByVersion(results, isFailure), step);
+  const lastFailure = results.findLast((result) => result.version === 'canary' && isFailure(result));
+  const lastError = lastFailure === undefined ? state.lastError : describeLoadError(request, lastFailure.response);
+  return { ...state, errors, lastError };
+};
 
-  addEvidence('errors', results, isFailure);
-  const maxLatencyMs = computeSlowResponseLimit(request, state);
+/** Both versions are held to the same size, so variation that stable also shows is not evidence against the canary. */
+const withBodySizes = (
+  state: RequestState,
+  request: PlannedRequest,
+  successes: readonly LoadRequestResult[],
+  step: number,
+): RequestState => {
+  const stableSizes = appendStableValues(state.stableSizes, successes, getResponseBytes);
+  const minBytes = computeMinBodySize(request, stableSizes);
+  if (minBytes === null) return state;
+  const counts = countByVersion(successes, (result) => getResponseBytes(result) < minBytes);
+  return { ...state, stableSizes, size: addEvidence(state.size, 'size', counts, step) };
+};
+
+const withLatencies = (state: RequestState, successes: readonly LoadRequestResult[], at: Ms): RequestState => {
+  const stableLatencies = appendStableValues(state.stableLatencies, successes, ({ latencyMs }) => latencyMs);
+  const stableMedian = computeMedian(stableLatencies);
+  if (stableMedian === null) return state;
+  const slowAboveMs = stableMedian + computeMinIncrease(stableMedian, RELEVANT_SLOWDOWN.ms);
+  const { canary, stable } = countByVersion(successes, ({ latencyMs }) => latencyMs > slowAboveMs);
+  const latency = {
+    subject: addRequestCounts(state.latency.subject, canary),
+    reference: addRequestCounts(state.latency.reference, stable),
+  };
+  const meanLatency = addLatencyRound(state.meanLatency, successes, at);
+  return { ...state, stableLatencies, latency, ...(meanLatency && { meanLatency }) };
+};
+
+/** Adds one round of responses to one generated request. */
+const updateRequestState = (
+  before: RequestState,
+  request: PlannedRequest,
+  { results, at }: Pick<LoadRound, 'results' | 'at'>,
+  { load, step }: LoadAnalysisOptions,
+): RequestState => {
+  const successes = results.filter(({ response }) => describeLoadError(request, response) === null);
+  const state = withBodySizes(withErrors(before, request, results, step), request, successes, step);
+  if (!request.comparesLatency) return state;
   // A new pod is slow until its caches and its JIT compiler are warm.
-  const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.minRounds * LOAD_ROUND_MS) / 2);
-  if (maxLatencyMs !== null) addEvidence('latency', warmSuccesses, ({ latencyMs }) => latencyMs > maxLatencyMs);
-  const minBytes = computeMinBodySize(request, state);
-  if (minBytes !== null) addEvidence('size', successes, (result) => getResponseBytes(result) < minBytes);
-  const lastCanaryFailure = results.findLast((result) => result.version === 'canary' && isFailure(result));
-  if (lastCanaryFailure !== undefined) state.lastError = describeFailure(lastCanaryFailure);
-  return state;
+  const coldStartMs = (load.minRounds * LOAD_ROUND_MS) / 2;
+  const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= coldStartMs);
+  return withLatencies(state, warmSuccesses, at);
 };
 
-const computeLoadTestEvidenceScores = (requests: readonly RequestState[]) =>
-  requests.flatMap((state, requestIndex) =>
-    LOAD_SIGNALS.map((signal) => ({
-      requestIndex,
-      signal,
-      evidence: state[signal],
-      evidenceScore: computeEvidenceScore(state[signal], buildLoadTestSettings(signal)),
-    })),
-  );
+/** One entry of `load`, with its state before and after a round. */
+interface AnalysedRequest {
+  readonly request: PlannedRequest;
+  readonly before: RequestState;
+  readonly state: RequestState;
+}
 
-const describeLoadFault = (signal: LoadSignal, request: PlannedRequest, state: RequestState): string => {
+const scoreSignal = (state: RequestState, signal: CountedSignal): number =>
+  computeEvidenceScore(state[signal], buildLoadTestSettings(signal));
+
+const describeFault = (signal: CountedSignal, request: PlannedRequest, state: RequestState): string => {
   if (signal === 'errors') return `failed (${state.lastError})`;
-  if (signal === 'latency')
-    return `took longer than ${formatNumber((computeSlowResponseLimit(request, state) ?? 0) / 1000, 's')}`;
-  const limit = computeMinBodySize(request, state) ?? 0;
-  const stableSizeText = `stable returns ${formatCount(computeMedian(state.stableSizes) ?? 0)} bytes`;
-  return `returned ${limit <= 1 ? 'an empty body' : `fewer than ${formatCount(limit)} bytes`} (${stableSizeText})`;
+  const minBytes = computeMinBodySize(request, state.stableSizes) ?? 0;
+  const body = minBytes <= 1 ? 'an empty body' : `fewer than ${formatCount(minBytes)} bytes`;
+  return `returned ${body} (stable returns ${formatCount(computeMedian(state.stableSizes) ?? 0)} bytes)`;
 };
 
-/**
- * Returns a failure if the generated requests show that the canary is worse, or null. As with metrics, the mean of all
- * evidence scores decides. The explanation names the request and the signal (errors, latency or size) with the highest
- * score.
- */
-const findLoadTestFailure = (
-  requests: readonly RequestState[],
-  { load, analysis }: LoadAnalysisOptions,
+/** As with metrics, the mean of all evidence scores decides. The failure names the request with the highest score. */
+const findBadResponses = (
+  requests: readonly AnalysedRequest[],
+  { minFailures, rollbackOdds }: LoadAnalysisOptions['analysis'],
 ): LoadState['failure'] => {
-  const scores = computeLoadTestEvidenceScores(requests).map((score) =>
-    score.evidence.subject.failures < analysis.minFailures
-      ? { ...score, evidenceScore: Math.min(1, score.evidenceScore) }
-      : score,
+  const tests = requests.flatMap(({ request, state }) =>
+    COUNTED_SIGNALS.map((signal) => {
+      const maxScore = state[signal].subject.failures < minFailures ? 1 : Number.POSITIVE_INFINITY;
+      return { request, state, signal, score: Math.min(maxScore, scoreSignal(state, signal)) };
+    }),
   );
-  const odds = sumBy(scores, (score) => score.evidenceScore) / scores.length;
-  const [worst] = scores.toSorted((a, b) => b.evidenceScore - a.evidenceScore);
-  const [request, state] = [load.requests[worst?.requestIndex ?? 0], requests[worst?.requestIndex ?? 0]];
-  if (odds < analysis.rollbackOdds || worst === undefined || request === undefined || state === undefined) return null;
-  const counts = formatFailureRates({ canary: worst.evidence.subject, stable: worst.evidence.reference });
+  const meanScore = sumBy(tests, ({ score }) => score) / tests.length;
+  const [worst] = tests.toSorted((a, b) => b.score - a.score);
+  if (worst === undefined || meanScore < rollbackOdds) return null;
+  const { request, state, signal } = worst;
+  const rates = formatFailureRates({ canary: state[signal].subject, stable: state[signal].reference });
   return {
-    signal: worst.signal,
-    explanation: `${formatLoadRequest(request)} ${describeLoadFault(worst.signal, request, state)}: ${counts}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${analysis.rollbackOdds}`,
+    signal,
+    explanation: `${formatLoadRequest(request)} ${describeFault(signal, request, state)}: ${rates}. Evidence score ${formatEvidenceScore(meanScore)}; rollback threshold ${rollbackOdds}`,
   };
+};
+
+const findLastingSlowdown = (requests: readonly AnalysedRequest[]): LoadState['failure'] => {
+  for (const { request, state } of requests) {
+    const slowdown = findLoadSlowdown(state.meanLatency?.windows ?? []);
+    if (slowdown?.kind !== 'lasting') continue;
+    const { canary, stable } = slowdown.means;
+    return {
+      signal: 'latency',
+      explanation: `mean latency of ${formatLoadRequest(request)}: canary ${formatNumber(canary, 'ms')}, stable ${formatNumber(stable, 'ms')}. The canary is not getting faster. If it needs longer to warm up, set \`ignore-first\``,
+    };
+  }
+  return null;
+};
+
+/** True if the canary is slow, or if this round has added a failure to evidence that was already suspicious. */
+const isRequestSuspect = ({ before, state }: AnalysedRequest): boolean => {
+  const hasSuspectFailure = (signal: CountedSignal): boolean =>
+    state[signal].subject.failures > before[signal].subject.failures && scoreSignal(state, signal) >= HOLD_LIMITS.odds;
+  return COUNTED_SIGNALS.some(hasSuspectFailure) || findLoadSlowdown(state.meanLatency?.windows ?? []) !== null;
 };
 
 export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
@@ -218,25 +270,27 @@ export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options
     return { ...state, problem: `all requests fail: ${describeFailure(first)}` };
   const results = round.results.filter(({ podAgeMs }) => podAgeMs >= analysis.ignoreFirstMs);
   if (!results.some(({ version }) => version === 'canary')) return { ...state, problem: null };
-  const requests = load.requests.map((request, index) => {
-    const requestResults = results.filter((result) => result.requestIndex === index);
-    return updateLoadRequestState(state.requests[index] ?? INITIAL_REQUEST_STATE, request, requestResults, options);
+
+  const requests = load.requests.map((request, index): AnalysedRequest => {
+    const before = state.requests[index] ?? INITIAL_REQUEST_STATE;
+    const ownRound = { at: round.at, results: results.filter(({ requestIndex }) => requestIndex === index) };
+    return { request, before, state: updateRequestState(before, request, ownRound, options) };
   });
-  const isSuspect = computeLoadTestEvidenceScores(requests).some(
-    ({ requestIndex, signal, evidence, evidenceScore }) =>
-      evidenceScore >= HOLD_LIMITS.odds &&
-      evidence.subject.failures > (state.requests[requestIndex]?.[signal].subject.failures ?? 0),
-  );
+  const analysedRounds = state.analysedRounds + 1;
   const hasAnswered = results.some((result) => result.version === 'canary' && describeFailure(result) === null);
   return {
-    requests,
-    analysedRounds: state.analysedRounds + 1,
+    requests: requests.map((request) => request.state),
+    analysedRounds,
     answeredAt: hasAnswered ? Math.max(round.at, state.answeredAt ?? 0) : state.answeredAt,
-    holdUntilRound: isSuspect ? state.analysedRounds + 1 + HOLD_LIMITS.rounds : state.holdUntilRound,
+    holdUntilRound: requests.some(isRequestSuspect) ? analysedRounds + HOLD_LIMITS.rounds : state.holdUntilRound,
     problem: null,
-    failure: state.failure ?? findLoadTestFailure(requests, options),
+    failure: state.failure ?? findBadResponses(requests, analysis) ?? findLastingSlowdown(requests),
   };
 };
+
+/** Returns each version's recent mean latency over all generated requests, or null if none has been compared. */
+export const measureLoadLatency = ({ requests }: LoadState): LoadMeans | null =>
+  computeLoadMeans(requests.flatMap(({ meanLatency }) => meanLatency?.windows ?? []));
 
 /** Sums one signal's counts over all generated requests of the plan, for each version. */
 export const sumLoadCounts = ({ requests }: LoadState, signal: LoadSignal): CountsByVersion => ({

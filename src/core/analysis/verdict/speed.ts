@@ -7,7 +7,8 @@ import { isComparedWithStable } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getAgeAfterGroups } from '../../../base/model/warm-up.ts';
 import { getMsPerHistogramUnit } from '../counting/histograms.ts';
-import { compareMeanLatency, findReportableSlowdown } from '../questions/speed/slowdown.ts';
+import { compareMeanLatency } from '../questions/speed/mean-latency.ts';
+import { findOverallSlowdown } from '../questions/speed/slowdown.ts';
 import { findMissedWarmUp, MAX_IMPROVED_SHARE, MIN_AGE_GROUPS, measureHalves } from '../questions/speed/warm-up-end.ts';
 import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
 import { measureRepairedShares } from '../windows/repairs.ts';
@@ -55,7 +56,7 @@ export const findUnconfirmedSlowdown = (rollout: Rollout, metric: MetricState): 
       kind: 'slower',
       text: `The canary still had ${factor.toFixed(1)}x stable's latency at the end, and was not getting faster. New pods of the old version were slow too, so the cause may be a long warm-up or the nodes. Check that the latency falls`,
     };
-  const slowdown = findReportableSlowdown(spec, latencyProfiles, measureRepairedShares(rollout));
+  const slowdown = findOverallSlowdown(spec, latencyProfiles.settledCounts, measureRepairedShares(rollout));
   if (slowdown?.kind !== 'mean') return null;
   return {
     kind: 'slower',

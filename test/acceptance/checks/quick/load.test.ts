@@ -65,3 +65,15 @@ test.each([
     await expectCleanedUp(shop);
   })(),
 );
+
+test(
+  '`load` rolls back a version that takes 120 ms instead of 40 ms, and shows both means without unfolding',
+  inShop({}, async (shop) => {
+    servePodApp(shop, { change: (reply, request) => ({ ...reply, afterMs: isServedByCanary(request) ? 120 : 40 }) });
+    const release = await shop.release({ ...LOAD_INPUTS, interval: '60s' }, { timeoutMs: 600_000 });
+
+    expectMetricRollback(release, 'load: latency');
+    expect(findFirstShiftTime(shop)).toBe(Number.POSITIVE_INFINITY);
+    expect(release.summary.split('<details>')[0]).toMatch(/Latency under load, mean: canary 12\d ms, stable 4\d ms/);
+  }),
+);

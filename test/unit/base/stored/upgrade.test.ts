@@ -33,6 +33,8 @@ const DELETED_KEYS: readonly RegExp[] = [
   /\b(evidence|errors|latency|size)\.ceiling$/,
   // A metric's `origin`, `work` and `questions`, and the `quality` of its counts, are worked out from these.
   /\.(countedWork|isRouterWatch|isPartial|hasCounterDrop|hasStableCounterDrop)$/,
+  // The mean latency of generated requests decides, so only the counts of their slow responses are kept.
+  /\bload\.requests\.latency\.(?!subject|reference)/,
   // The Secret with the key is found without this name.
   /\bkeyOwner$/,
 ];

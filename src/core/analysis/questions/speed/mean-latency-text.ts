@@ -8,7 +8,8 @@ import { RELEVANT_SLOWDOWN } from '../../statistics/tolerances.ts';
 import type { RouteLatency } from '../../windows/route-latencies.ts';
 import { computeAddedLatency, listRouteLatencies } from '../../windows/route-latencies.ts';
 import type { AnalysisContext, ScoredMetric } from '../scored-metric.ts';
-import { compareMeanLatency, MIN_SLOWDOWN_REQUESTS, type Slowdown } from './slowdown.ts';
+import { compareMeanLatency } from './mean-latency.ts';
+import { MIN_SLOWDOWN_REQUESTS, type Slowdown } from './slowdown.ts';
 
 export const findMeanSlowdown = ({ slowdown }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null =>
   slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;

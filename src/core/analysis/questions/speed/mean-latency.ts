@@ -1,0 +1,101 @@
+// Compares the mean latency of both versions, route by route and over all routes.
+
+import { LATENCY_SUM_KEY, REQUESTS_KEY, WARM_UP_KEY } from '../../../../base/model/count-keys.ts';
+import { getRouteCount, listCountedRoutes, type RouteCounts } from '../../../../base/model/readings.ts';
+import { sumBy } from '../../../../base/util/sums.ts';
+import { RELEVANT_SLOWDOWN } from '../../statistics/tolerances.ts';
+import {
+  REFERENCE_VARIANCE_WEIGHT_KEY,
+  toReferenceVersionCountKey,
+  VARIANCE_KEYS,
+} from '../../windows/latency-profiles.ts';
+
+/**
+ * The minimum standard deviation of latency, as a share of the mean. A histogram hides the spread of requests that all
+ * fall into one bucket.
+ */
+const MIN_RELATIVE_SPREAD = 0.25;
+/** Without buckets the spread is unknown. It is assumed to equal the mean, as in an exponential distribution. */
+const SPREAD_WITHOUT_BUCKETS = 1;
+/** The lower confidence bound of an increase is this many standard errors below it. */
+const STANDARD_ERRORS = 3;
+
+/** Returns the smallest increase of a mean that matters. `floor` is the tolerance in milliseconds, in the mean's unit. */
+export const computeMinIncrease = (mean: number, floor: number): number =>
+  Math.max(floor, (RELEVANT_SLOWDOWN.factor - 1) * mean);
+
+export const computeLowerConfidenceBound = (increase: number, variance: number): number =>
+  increase - STANDARD_ERRORS * Math.sqrt(variance);
+
+/** True if at least half of the smallest increase that matters is beyond doubt. */
+export const isIncreaseConfirmed = (increase: number, variance: number, minIncrease: number): boolean =>
+  computeLowerConfidenceBound(increase, variance) >= minIncrease / 2;
+
+export interface MeanLatencyComparison {
+  /** An empty route means all routes. */
+  readonly route: string;
+  readonly requests: number;
+  readonly testedMean: number;
+  readonly referenceMean: number;
+  /** The variance of the difference between the two mean latencies. */
+  readonly variance: number;
+  /** The part of a higher mean that repaired requests can explain. */
+  readonly explainedIncrease?: number;
+}
+
+/** Returns the mean and variance of one version's latency on a route. `toKey` selects that version's counts. */
+const measureRouteLatency = (profile: RouteCounts, route: string, toKey: (countName: string) => string) => {
+  const requests = getRouteCount(profile, REQUESTS_KEY, route);
+  const getPerRequest = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
+  const mean = getPerRequest(LATENCY_SUM_KEY);
+  const bucketVariance = getPerRequest(VARIANCE_KEYS.squares) - getPerRequest(VARIANCE_KEYS.sum) ** 2;
+  const hasBuckets = getRouteCount(profile, VARIANCE_KEYS.sum, route) > 0;
+  const minSpread = hasBuckets ? MIN_RELATIVE_SPREAD : SPREAD_WITHOUT_BUCKETS;
+  return { mean, variance: Math.max(bucketVariance, (minSpread * mean) ** 2) };
+};
+
+const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLatencyComparison => {
+  const requests = getRouteCount(profile, REQUESTS_KEY, route);
+  const tested = measureRouteLatency(profile, route, (countName) => countName);
+  const reference = measureRouteLatency(profile, route, toReferenceVersionCountKey);
+  // The version under test may have too few requests to show its spread, so it gets at least the other's.
+  const varianceOfTestedMean = Math.max(tested.variance, reference.variance) / requests;
+  const varianceOfReferenceMean =
+    (reference.variance * getRouteCount(profile, REFERENCE_VARIANCE_WEIGHT_KEY, route)) / requests ** 2;
+  const variance = varianceOfTestedMean + varianceOfReferenceMean;
+  return { route, requests, testedMean: tested.mean, referenceMean: reference.mean, variance };
+};
+
+export const listRouteMeanLatencies = (profile: RouteCounts): readonly MeanLatencyComparison[] =>
+  listCountedRoutes(profile)
+    .map((route) => compareRouteMeanLatency(profile, route))
+    .filter(({ requests }) => requests > 0);
+
+/** Combines routes into one comparison, in which each counts by its share of the requests. */
+export const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLatencyComparison => {
+  const requests = sumBy(routes, (route) => route.requests);
+  const getShare = (route: MeanLatencyComparison): number => route.requests / requests;
+  return {
+    route: '',
+    requests,
+    testedMean: sumBy(routes, (route) => getShare(route) * route.testedMean),
+    referenceMean: sumBy(routes, (route) => getShare(route) * route.referenceMean),
+    explainedIncrease: sumBy(routes, (route) => getShare(route) * (route.explainedIncrease ?? 0)),
+    variance: sumBy(routes, (route) => getShare(route) ** 2 * route.variance),
+  };
+};
+
+/** Returns the mean latency of both versions for the same mix of routes, or null if the profile has no requests. */
+export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison | null => {
+  const routes = listRouteMeanLatencies(profile);
+  return routes.length === 0 ? null : combineRouteLatencies(routes);
+};
+
+/**
+ * Returns the total extra latency that the pods' warm-up may explain, in the histogram's unit. It may all be in a few
+ * very slow requests.
+ */
+export const computeWarmUpAllowance = (profile: RouteCounts): number => {
+  const allowance = getRouteCount(profile, WARM_UP_KEY, '');
+  return allowance === 0 ? 0 : allowance * (compareMeanLatency(profile)?.referenceMean ?? 0);
+};
