@@ -20,14 +20,17 @@ export const measureRouteLevels = ({ podHistory, counts }: MetricState): Readonl
 /** Returns the route on which the canary is far slower than on the others, or undefined. */
 export const findSlowestRoute = (metric: MetricState): Control['slowRoute'] => {
   const [slowest, next] = [...measureRouteLevels(metric)].sort(([, a], [, b]) => b.level - a.level);
-  const standsOut = slowest && next && slowest[1].level >= MIN_ROUTE_FACTOR * Math.max(1, next[1].level);
-  return standsOut ? { route: slowest[0], canary: slowest[1] } : undefined;
+  if (slowest === undefined || next === undefined) return undefined;
+  const [route, canary] = slowest;
+  const [, runnerUp] = next;
+  return canary.level >= MIN_ROUTE_FACTOR * Math.max(1, runnerUp.level) ? { route, canary } : undefined;
 };
 
-/** A control serves more requests than the canary did. If both have a few cold ones, it loses as much time in all. */
+/** True if the canary's slowest route was far faster in the control. */
 export const isRouteSlowOnlyInCanary = ({ slowRoute }: Control): boolean => {
   if (slowRoute?.measured === undefined) return false;
   const { canary, measured } = slowRoute;
+  // A control serves more requests than the canary did, which dilutes a few cold ones. It then loses as much time in all.
   const sumExtraLatency = ({ level, requests }: SymptomLevel): number => (level - 1) * requests;
   return canary.level >= MIN_ROUTE_FACTOR * measured.level && sumExtraLatency(canary) > sumExtraLatency(measured);
 };

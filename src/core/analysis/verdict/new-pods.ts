@@ -4,7 +4,7 @@ import type { MetricState } from '../../../base/model/metric.ts';
 import type { PlannedLatency } from '../../../base/model/planned-metric.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { FIRST_REQUESTS, type PodPeriod } from '../../../base/model/warm-up.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { computeUnexplainedSlowdown } from '../experiments/control-tests.ts';
 import { canRunControl, findControlBeforePods } from '../experiments/plan-control.ts';
@@ -20,6 +20,7 @@ import {
   measureNewPods,
 } from '../windows/pod-trend.ts';
 import { computeLatencyAllowance, computeSignificantFactor, getKnownWarmUp } from '../windows/warm-up.ts';
+import { hasReachedMaxHold } from './check.ts';
 
 /** Returns the recent latency of stable's new pods as a multiple of the canary's, or 1 unless it is clearly higher. */
 export const measureSlowdownOfUpdatedStable = (metric: MetricState): number => {
@@ -30,22 +31,57 @@ export const measureSlowdownOfUpdatedStable = (metric: MetricState): number => {
   return factor >= computeSignificantFactor(requests) ? factor : 1;
 };
 
-const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Control): SymptomLevel | null => {
-  // A finding that a recheck has dismissed must return in requests that came after the weight did.
-  const recheck = rollout.analysis.rechecks?.findLast((each) => each.outcome !== null && each.control === undefined);
+/** Lists the pods' periods. A finding that a recheck has dismissed must return in requests after the weight did. */
+const listPeriodsSinceRecheck = ({ analysis }: Rollout, metric: MetricState): readonly PodPeriod[] => {
+  const recheck = analysis.rechecks?.findLast(({ outcome, control }) => outcome !== null && control === undefined);
   const since = recheck === undefined ? 0 : (recheck.restoredAt ?? Infinity);
-  const periods = listPodHistories(metric).flatMap((history) => history.filter(({ from }) => from >= since));
+  return listPodHistories(metric).flatMap((periods) => periods.filter(({ from }) => from >= since));
+};
+
+/** Returns the latency of the pods that followed a control, if they are slow like the first ones. */
+const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Control): SymptomLevel | null => {
+  // This test uses few requests, so it runs only if the control did not explain the first pods' slowdown.
+  if (computeUnexplainedSlowdown(control) < RELEVANT_SLOWDOWN.factor) return null;
+  const periods = listPeriodsSinceRecheck(rollout, metric);
   const requests = sumPeriods(periods, 'requests');
   if (requests < FIRST_REQUESTS) return null;
+
   const warmUp = getKnownWarmUp(rollout);
-  const allowed = 1 + sumBy(periods, (period) => computeLatencyAllowance(warmUp, period)) / requests;
+  const allowedLevel = 1 + sumBy(periods, (period) => computeLatencyAllowance(warmUp, period)) / requests;
   // A warm-up is measured on few requests too, which adds to the error.
   const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (control.measured?.requests ?? 0);
-  const minFactor = Math.max(computeSignificantFactor(requests, warmUpRequests), RELEVANT_SLOWDOWN.factor);
-  // The pods must also be nearer to the first ones than to the allowed latency.
-  const minLevel = allowed * Math.max(minFactor, Math.sqrt(control.canary.level / allowed));
+  const significantFactor = computeSignificantFactor(requests, warmUpRequests);
+  const halfwayToFirstPods = Math.sqrt(control.canary.level / allowedLevel);
+  const minLevel = allowedLevel * Math.max(significantFactor, RELEVANT_SLOWDOWN.factor, halfwayToFirstPods);
   const level = computeRelativeLatency(periods);
   return level >= minLevel ? { level, requests } : null;
+};
+
+const NO_EXCUSE: NewPodAssessment = { mayWarmUp: false, areSlow: false };
+
+const assessUpdatedStable = ({ stage }: Rollout, metric: MetricState): NewPodAssessment => {
+  const hasNewPods = measureNewPods(metric) !== null;
+  // The updated stable runs the canary's image, so its new pods get the whole time at each weight.
+  const isWeightNew = (metric.sampledAt ?? 0) - stage.since < MAX_WARM_UP_WAIT_MS;
+  // A Deployment that has passed must not fail only because another one in its group takes longer.
+  const hasPassed = stage.waitedForGroupAt !== undefined;
+  return { mayWarmUp: hasNewPods || isWeightNew || hasPassed, areSlow: false };
+};
+
+/** Assesses canary pods that no control can be compared with yet. */
+const assessCanaryPods = (rollout: Rollout, spec: PlannedLatency, metric: MetricState): NewPodAssessment => {
+  const pods = measureNewPods(metric);
+  if (pods === null || haveFastPodsSlowedDown(metric)) return NO_EXCUSE;
+  // A pod that has warmed up speaks for those that follow it, whose own trend a router's counts would hide.
+  if (hasPodWarmedUp(metric)) return { mayWarmUp: true, areSlow: false };
+
+  // Without a control, a finding is a rollback at once, so only a gross slowdown cuts the wait short.
+  const isControlPossible = canRunControl(rollout, spec, 'slowness');
+  const staysSlow = pods.trend === 'flat' && (isControlPossible || pods.factor >= RELEVANT_SLOWDOWN.gross);
+  return {
+    mayWarmUp: !staysSlow && !hasReachedMaxHold(rollout),
+    areSlow: isControlPossible && pods.factor >= RELEVANT_SLOWDOWN.factor,
+  };
 };
 
 export const assessNewPods = (
@@ -54,28 +90,11 @@ export const assessNewPods = (
   metric: MetricState,
   hasRepairs: boolean,
 ): NewPodAssessment => {
+  if (metric.versionUnderTest === 'stable') return assessUpdatedStable(rollout, metric);
   const control = findControlBeforePods(rollout, 'slowness');
-  if (control !== null) {
-    // This test uses few requests, so it runs only if the control did not explain the first pods' slowdown.
-    const wereFirstPodsSlow = computeUnexplainedSlowdown(control) >= RELEVANT_SLOWDOWN.factor;
-    // A higher mean does not count below the user's `bound`, nor if the canary serves requests that stable fails.
-    const isMeanAtIssue = wereFirstPodsSlow && spec.bound === null && !hasRepairs;
-    const repeatedSlowdown = isMeanAtIssue ? findRepeatedSlowdown(rollout, metric, control) : null;
-    return { mayWarmUp: false, areSlow: false, ...(repeatedSlowdown && { repeatedSlowdown }) };
-  }
-  const pods = measureNewPods(metric);
-  if (metric.versionUnderTest === 'stable') {
-    // The updated stable runs the canary's image, so its new pods get the whole time at each weight.
-    const isWeightNew = (metric.sampledAt ?? 0) - rollout.stage.since < MAX_WARM_UP_WAIT_MS;
-    // A Deployment that has passed must not fail only because another one in its group takes longer.
-    const hasPassed = rollout.stage.waitedForGroupAt !== undefined;
-    return { mayWarmUp: pods !== null || isWeightNew || hasPassed, areSlow: false };
-  }
-  if (pods === null || haveFastPodsSlowedDown(metric)) return { mayWarmUp: false, areSlow: false };
-  // A pod that has warmed up speaks for those that follow it, whose own trend a router's counts would hide.
-  if (hasPodWarmedUp(metric)) return { mayWarmUp: true, areSlow: false };
-  const hasControl = canRunControl(rollout, spec, 'slowness');
-  const staysSlow = pods.trend === 'flat' && (hasControl || pods.factor >= RELEVANT_SLOWDOWN.gross);
-  const isTimeUp = rollout.analysis.stepExtensionMs >= rollout.plan.timings.noDataTimeoutMs;
-  return { mayWarmUp: !staysSlow && !isTimeUp, areSlow: hasControl && pods.factor >= RELEVANT_SLOWDOWN.factor };
+  if (control === null) return assessCanaryPods(rollout, spec, metric);
+  // A higher mean does not count below the user's `bound`, nor if the canary serves requests that stable fails.
+  if (spec.bound !== null || hasRepairs) return NO_EXCUSE;
+  const repeatedSlowdown = findRepeatedSlowdown(rollout, metric, control);
+  return repeatedSlowdown === null ? NO_EXCUSE : { ...NO_EXCUSE, repeatedSlowdown };
 };

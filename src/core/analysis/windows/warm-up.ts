@@ -8,14 +8,16 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import {
   type AgedReading,
   FIRST_REQUESTS,
+  getAgeAfterGroups,
   MAX_AGE_GROUPS,
   type PodPeriod,
   type WarmUp,
 } from '../../../base/model/warm-up.ts';
 import { sumBy } from '../../../base/util/sums.ts';
+import type { Ms } from '../../../base/util/units.ts';
 import { computeFailureRatio } from '../statistics/evidence.ts';
 import { isUnnamedPod, listPodHistories, sumPeriods } from './pod-history.ts';
-import { listRouteLatencies } from './route-latencies.ts';
+import { listRouteLatencies, type RouteLatency } from './route-latencies.ts';
 
 /** No two pods warm up alike, so a pod may have this multiple of the measured warm-up. */
 const WARM_UP_MARGIN = 1.5;
@@ -32,15 +34,20 @@ export const computeSignificantFactor = (requests: number, referenceRequests = N
 
 export const NO_WARM_UP: WarmUp = { extraLatency: [], failures: 0 };
 
+const roundForStorage = (value: number): number => Number(value.toFixed(2));
+
 /** Returns how many of the requests that follow a pod's age fall into each age group. */
 const divideAmongAgeGroups = (age: number, requests: number): readonly number[] => {
-  const shares: number[] = [];
-  for (let group = 0, start = 0; start < age + requests; group += 1) {
-    const end = group === MAX_AGE_GROUPS - 1 ? Number.POSITIVE_INFINITY : FIRST_REQUESTS * 2 ** group;
-    shares.push(Math.max(0, Math.min(end, age + requests) - Math.max(start, age)));
-    start = end;
+  const finalAge = age + requests;
+  const requestsByGroup: number[] = [];
+  let groupStart = 0;
+  while (groupStart < finalAge) {
+    const groups = requestsByGroup.length + 1;
+    const groupEnd = groups === MAX_AGE_GROUPS ? Number.POSITIVE_INFINITY : getAgeAfterGroups(groups);
+    requestsByGroup.push(Math.max(0, Math.min(groupEnd, finalAge) - Math.max(groupStart, age)));
+    groupStart = groupEnd;
   }
-  return shares;
+  return requestsByGroup;
 };
 
 /** A warm-up ends. Beyond the measured ages, it is taken to halve with each age group. */
@@ -65,12 +72,15 @@ const combineCurves = (a: readonly number[], b: readonly number[], combine: (a: 
  */
 export const getKnownWarmUp = ({ plan, analysis: { rechecks = [] } }: Rollout): WarmUp => {
   let known: WarmUp = { extraLatency: [], ...plan.serviceProfile?.warmUp, failures: 0 };
-  for (const { extraLatency, routeFactors, failures } of rechecks.flatMap(({ control }) => control?.warmUp ?? []))
+  for (const { control } of rechecks) {
+    if (control?.warmUp === undefined) continue;
+    const { extraLatency, routeFactors, failures } = control.warmUp;
     known = {
       extraLatency: combineCurves(known.extraLatency, extraLatency, Math.max),
       routeFactors: { ...known.routeFactors, ...routeFactors },
       failures: Math.max(known.failures, failures),
     };
+  }
   return known;
 };
 
@@ -81,52 +91,83 @@ export const countFirstFailures = (periods: readonly PodPeriod[]): number =>
     'failures',
   );
 
+/** Returns the mean extra latency of a request in each age group. */
 const measureExtraLatency = (periods: readonly PodPeriod[]): readonly number[] => {
-  const [requests, latencies]: [number[], number[]] = [[], []];
+  const groups: { requests: number; latency: number }[] = [];
   for (const period of periods)
-    for (const [group, share] of divideAmongAgeGroups(period.age, period.requests).entries()) {
-      requests[group] = (requests[group] ?? 0) + share;
-      latencies[group] = (latencies[group] ?? 0) + (period.extraLatency * share) / period.requests;
+    for (const [index, requests] of divideAmongAgeGroups(period.age, period.requests).entries()) {
+      const group = groups[index] ?? { requests: 0, latency: 0 };
+      const latency = (period.extraLatency * requests) / period.requests;
+      groups[index] = { requests: group.requests + requests, latency: group.latency + latency };
     }
+
   // The allowance of all older pods follows from the last group, so it must not rest on a few requests.
-  if ((requests.at(-1) ?? 0) < (requests.at(-2) ?? 0))
-    for (const sums of [requests, latencies]) sums.push((sums.pop() ?? 0) + (sums.pop() ?? 0));
-  return requests.map((count, group) => count && Number(Math.max(0, (latencies[group] ?? 0) / count).toFixed(2)));
+  const [previous, last] = groups.slice(-2);
+  if (previous !== undefined && last !== undefined && last.requests < previous.requests)
+    groups.splice(-2, 2, { requests: previous.requests + last.requests, latency: previous.latency + last.latency });
+  return groups.map(({ requests, latency }) => (requests === 0 ? 0 : roundForStorage(Math.max(0, latency / requests))));
 };
 
 /** With fewer requests, a route that was not slow may still have a warm-up. */
 const MIN_ROUTE_REQUESTS = 20;
 
-/** Measures how the pods' extra latency is divided among the routes. */
+const getExtraMean = ({ canaryMean, stableMean }: RouteLatency): number => Math.max(0, canaryMean - stableMean);
+
+/** Returns the extra latency of a request on each route, as a multiple of the extra latency on all routes. */
 const measureRouteFactors = ({ podHistory, counts }: MetricState): NonNullable<WarmUp['routeFactors']> => {
   const routes = listRouteLatencies({ canary: podHistory?.counts ?? {}, stable: counts?.stable ?? {} }, 1);
-  const sumRoutes = (getValue: (route: (typeof routes)[number]) => number): number =>
-    sumBy(routes, (route) => route.canaryRequests * getValue(route));
-  const extraLatency = sumRoutes(({ canaryMean, stableMean }) => Math.max(0, canaryMean - stableMean));
-  const meanLatency = sumRoutes(({ stableMean }) => stableMean) / sumRoutes(() => 1);
-  const factors: [string, number][] = [];
-  for (const { route, canaryRequests, canaryMean, stableMean } of extraLatency > 0 ? routes : []) {
-    const factor = (Math.max(0, canaryMean - stableMean) * sumRoutes(() => 1)) / extraLatency;
-    if (canaryRequests >= MIN_ROUTE_REQUESTS || factor > assumeRouteFactor(stableMean, meanLatency))
-      factors.push([route, Number(factor.toFixed(2))]);
+  const requests = sumBy(routes, (route) => route.canaryRequests);
+  const overallExtraMean = sumBy(routes, (route) => route.canaryRequests * getExtraMean(route)) / requests;
+  const overallStableMean = sumBy(routes, (route) => route.canaryRequests * route.stableMean) / requests;
+  if (routes.length === 0 || overallExtraMean === 0) return {};
+
+  const factors = new Map<string, number>();
+  for (const route of routes) {
+    const factor = getExtraMean(route) / overallExtraMean;
+    const isAboveAssumption = factor > assumeRouteFactor(route.stableMean, overallStableMean);
+    if (route.canaryRequests >= MIN_ROUTE_REQUESTS || isAboveAssumption)
+      factors.set(route.route, roundForStorage(factor));
   }
   return Object.fromEntries(factors);
 };
 
+/** Lists the periods of each pod whose history begins with its first request. */
+const listWholePodHistories = ({ podHistory }: MetricState): readonly (readonly PodPeriod[])[] => {
+  const histories: (readonly PodPeriod[])[] = [];
+  const unnamedStarts: Ms[] = [];
+  for (const [name, periods] of Object.entries(podHistory?.periodsByPod ?? {})) {
+    const [first] = periods;
+    if (first?.age !== 0) continue;
+    histories.push(periods);
+    if (isUnnamedPod(name)) unnamedStarts.push(first.to);
+  }
+  // A router's counts cannot tell an old pod from one that was added later, so they count only until then.
+  const firstStart = Math.min(...unnamedStarts);
+  const podAddedAt = Math.min(...unnamedStarts.filter((start) => start > firstStart));
+  return histories
+    .map((periods) => periods.filter(({ to }) => to < podAddedAt))
+    .filter((periods) => periods.length > 0);
+};
+
 /** Measures the warm-up of the pods in a metric's history. Returns null if the history lacks their first requests. */
 export const measureWarmUp = (kind: PlannedCounter['kind'], metric: MetricState): WarmUp | null => {
-  const histories = Object.entries(metric.podHistory?.periodsByPod ?? {}).filter(([, [first]]) => first?.age === 0);
-  // A router's counts cannot tell an old pod from one that was added later, so they count only until then.
-  const startTimes = histories.flatMap(([name, [first]]) => (isUnnamedPod(name) && first ? [first.to] : []));
-  const mixedFrom = Math.min(...startTimes.filter((at) => at > Math.min(...startTimes)));
-  const pods = histories
-    .map(([, periods]) => periods.filter(({ to }) => to < mixedFrom))
-    .filter((periods) => periods.length > 0);
+  const pods = listWholePodHistories(metric);
   if (pods.length === 0) return null;
   if (kind === 'latency')
     return { extraLatency: measureExtraLatency(pods.flat()), routeFactors: measureRouteFactors(metric), failures: 0 };
-  const failures = sumBy(pods, (periods) => countFirstFailures(periods)) / pods.length;
-  return { ...NO_WARM_UP, failures: Math.min(FIRST_REQUESTS, Number(failures.toFixed(2))) };
+  const failuresPerPod = sumBy(pods, (periods) => countFirstFailures(periods)) / pods.length;
+  return { ...NO_WARM_UP, failures: Math.min(FIRST_REQUESTS, roundForStorage(failuresPerPod)) };
+};
+
+/**
+ * Takes off the slowness that stays, which may be that of the nodes or of the version. A warm-up may outlast the rollout,
+ * so the latency is taken to fall once more by as much as it has in the last two age groups.
+ */
+const withoutLastingSlowness = (extraLatency: readonly number[]): readonly number[] => {
+  const last = extraLatency.at(-1) ?? 0;
+  const recentFall = Math.max(0, (extraLatency.at(-3) ?? last) - last);
+  const lasting = Math.max(0, last - recentFall);
+  return extraLatency.map((value) => Math.max(0, value - lasting));
 };
 
 /**
@@ -136,17 +177,15 @@ export const measureWarmUp = (kind: PlannedCounter['kind'], metric: MetricState)
 export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
   const known = getKnownWarmUp(rollout);
   if (known.extraLatency.length === 0) return null;
-  const { name } = rollout.plan.metrics.find(({ kind, dryRun }) => kind === 'latency' && !dryRun) ?? {};
-  const metric = rollout.analysis.metrics.find((candidate) => candidate.name === name);
-  // Slowness that stays may be that of the nodes, or of this version. It must not excuse the next one. A warm-up may
-  // outlast the rollout, so the latency is taken to fall once more by as much as it has in the last two age groups.
-  const { extraLatency } = (metric && measureWarmUp('latency', metric)) ?? known;
-  const last = extraLatency.at(-1) ?? 0;
-  const lasting = Math.max(0, last - Math.max(0, (extraLatency.at(-3) ?? last) - last));
-  const own = extraLatency.map((value) => Math.max(0, value - lasting));
-  const limit = (value: number, allowed: number): number =>
-    Number(Math.min(value, WARM_UP_MARGIN * allowed).toFixed(2));
-  return { ...known, extraLatency: combineCurves(own, known.extraLatency, limit), failures: 0 };
+  const spec = rollout.plan.metrics.find(({ kind, dryRun }) => kind === 'latency' && !dryRun);
+  const metric = rollout.analysis.metrics.find(({ name }) => name === spec?.name);
+  const measured = (metric && measureWarmUp('latency', metric)) ?? known;
+  const extraLatency = combineCurves(
+    withoutLastingSlowness(measured.extraLatency),
+    known.extraLatency,
+    (own, allowed) => roundForStorage(Math.min(own, WARM_UP_MARGIN * allowed)),
+  );
+  return { ...known, extraLatency, failures: 0 };
 };
 
 /** Returns the extra latency that some requests of a pod may have, in multiples of stable's mean. */
@@ -171,6 +210,30 @@ const withoutFailures = (reading: ScrapeReading, excused: number): ScrapeReading
   return { ...reading, failures: [failures - excused], counts: Object.fromEntries(counts) };
 };
 
+/** Leaves out the failures that each pod may have in its first requests. */
+const withoutFirstFailures = (
+  warmUp: WarmUp,
+  { podHistory }: MetricState,
+  agedReadings: readonly AgedReading[],
+): readonly ScrapeReading[] => {
+  const allowedPerPod = Math.ceil(WARM_UP_MARGIN * warmUp.failures);
+  const failuresByPod = new Map<string, number>();
+  const readings: ScrapeReading[] = [];
+  for (const { reading, pods } of agedReadings) {
+    const [failures = 0] = reading.failures;
+    let allowed = 0;
+    for (const { name, age } of pods) {
+      if (age >= FIRST_REQUESTS) continue;
+      const earlierFailures = failuresByPod.get(name) ?? countFirstFailures(podHistory?.periodsByPod[name] ?? []);
+      allowed += Math.max(0, allowedPerPod - earlierFailures);
+      failuresByPod.set(name, earlierFailures + failures / pods.length);
+    }
+    const excused = Math.min(allowed, failures);
+    readings.push(excused > 0 ? withoutFailures(reading, excused) : reading);
+  }
+  return readings;
+};
+
 /**
  * Returns new scrapes as they count for the evidence. Latency gets an allowance for the age of the pods, and each pod's
  * first failures are left out. `metric` must not have these scrapes in its history yet.
@@ -181,23 +244,13 @@ export const allowForWarmUp = (
   metric: MetricState,
   agedReadings: readonly AgedReading[],
 ): readonly ScrapeReading[] => {
-  if (spec.kind === 'latency')
-    return agedReadings.map((aged) =>
-      warmUp.extraLatency.length === 0 ? aged.reading : withLatencyAllowance(warmUp, aged),
-    );
-  const allowed = Math.ceil(WARM_UP_MARGIN * warmUp.failures);
-  const failuresByPod = new Map<string, number>();
-  return agedReadings.map(({ reading, pods }) => {
-    const [failures = 0] = reading.failures;
-    let excused = 0;
-    for (const { name } of pods.filter(({ age }) => age < FIRST_REQUESTS)) {
-      const earlier = failuresByPod.get(name) ?? countFirstFailures(metric.podHistory?.periodsByPod[name] ?? []);
-      excused += Math.max(0, allowed - earlier);
-      failuresByPod.set(name, earlier + failures / pods.length);
-    }
-    return Math.min(excused, failures) > 0 ? withoutFailures(reading, Math.min(excused, failures)) : reading;
-  });
+  if (spec.kind !== 'latency') return withoutFirstFailures(warmUp, metric, agedReadings);
+  if (warmUp.extraLatency.length === 0) return agedReadings.map(({ reading }) => reading);
+  return agedReadings.map((aged) => withLatencyAllowance(warmUp, aged));
 };
+
+const countFailuresAboveRatio = (periods: readonly PodPeriod[], ratio: number): number =>
+  sumPeriods(periods, 'failures') - ratio * sumPeriods(periods, 'requests');
 
 /**
  * Returns the failures per pod if a few failures at the pods' start make up at least half of those that the version has
@@ -206,15 +259,15 @@ export const allowForWarmUp = (
 export const findFailuresAtStart = (metric: MetricState): number | null => {
   const pods = listPodHistories(metric);
   if (pods.some((periods) => countFirstFailures(periods) > FIRST_REQUESTS)) return null;
-  const { first = [], later = [] } = Object.groupBy(pods.flat(), ({ age }) =>
-    age < FIRST_REQUESTS ? 'first' : 'later',
-  );
-  const countFailuresAbove = (periods: readonly PodPeriod[], ratio: number): number =>
-    sumPeriods(periods, 'failures') - ratio * sumPeriods(periods, 'requests');
+  const periods = pods.flat();
+  const first = periods.filter(({ age }) => age < FIRST_REQUESTS);
+  const later = periods.filter(({ age }) => age >= FIRST_REQUESTS);
+
   const laterRatio = sumPeriods(later, 'failures') / Math.max(1, sumPeriods(later, 'requests'));
-  const atStart = countFailuresAbove(first, laterRatio);
-  const beyondStable = countFailuresAbove([...first, ...later], computeFailureRatio(metric.total.stable));
-  return atStart > 0 && 2 * atStart >= beyondStable ? sumPeriods(first, 'failures') / pods.length : null;
+  const extraAtStart = countFailuresAboveRatio(first, laterRatio);
+  const extraOverall = countFailuresAboveRatio(periods, computeFailureRatio(metric.total.stable));
+  const isMostlyAtStart = extraAtStart > 0 && extraAtStart >= extraOverall / 2;
+  return isMostlyAtStart ? sumPeriods(first, 'failures') / pods.length : null;
 };
 
 /** A warm-up that was not measured on a route may add as much there as elsewhere, or multiply its latency as much. */

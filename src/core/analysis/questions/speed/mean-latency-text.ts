@@ -11,8 +11,10 @@ import type { AnalysisContext, ScoredMetric } from '../scored-metric.ts';
 import { compareMeanLatency } from './mean-latency.ts';
 import { MIN_SLOWDOWN_REQUESTS, type Slowdown } from './slowdown.ts';
 
-export const findMeanSlowdown = ({ slowdown }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null =>
-  slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
+export const findMeanSlowdown = ({ slowdown: state }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null => {
+  if (state === null || state.kind === 'none') return null;
+  return state.slowdown.kind === 'mean' ? state.slowdown : null;
+};
 
 const formatLatency = (spec: PlannedLatency, value: number): string => {
   const ms = getMsPerHistogramUnit(spec);
