@@ -50,6 +50,13 @@ const controlSchema = z.object({
   slowRoute: z
     .object({ route: textSchema, canary: symptomLevelSchema, measured: symptomLevelSchema.exactOptional() })
     .exactOptional(),
+  /**
+   * Set for the control that settles a slowdown in the last step. It runs for the `requests` that all canary pods had
+   * served. The levels are the latency in the later half of each pod's requests.
+   */
+  laterHalf: z
+    .object({ requests: countSchema, canary: symptomLevelSchema, measured: symptomLevelSchema.exactOptional() })
+    .exactOptional(),
   /** The requests that the canary had been serving, which the control should serve too. */
   requestsPerSecond: countSchema.exactOptional(),
   /** The node that the next pods avoid. It ran the canary's oldest pods, which gave most of the evidence. */

@@ -5,6 +5,7 @@ export { findFailingControl, findHangingControl, findStalledControl } from './ex
 export {
   CONTROL_TESTS,
   computeUnexplainedSlowdown,
+  hasControlOvertakenCanary,
   isSlownessUnlikeControl,
   type RunningControl,
   recordCanaryWarmUp,

@@ -30,10 +30,10 @@ describe('a warm-up', () => {
     expect(harmed).toBeLessThan(500);
   });
 
-  test('is named in the headline if it has not ended, and the control did not improve either', async () => {
-    const { status, headline } = await release('never-warms-up-5rps');
+  test('does not excuse a canary that stays slow at an age at which the old version has become faster', async () => {
+    const { run } = await release('never-warms-up-5rps');
 
-    expect([status, headline]).toEqual(['promoted', expect.stringContaining('⚠️')]);
+    expect(run.outputs, run.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
   });
 });
 

@@ -23,7 +23,6 @@ import { JVM, SERVICE } from './services.ts';
 
 const BLUE_GREEN = { ...JVM, inputs: { weights: '', strategy: 'blue-green' } } as const;
 const KEEPS_STABLE = { ...JVM, inputs: { 'keep-stable': '10m' } } as const;
-const NOT_PLAIN_GREEN = /^###.*(?:rolled back|⚠️)/m;
 
 const warmUp = warmUpByRequests(500);
 const beTwiceAsSlow = injectFault(matchEveryRequest, slowDownBy(2));
@@ -68,11 +67,9 @@ export const EXCUSE_SCENARIOS: readonly Scenario[] = [
     JVM,
   ),
   buildBadRelease('jit-warm-up-and-2x-slower', chainChanges(warmUp, beTwiceAsSlow), JVM),
-  buildUndecidableRelease('never-warms-up-5rps', {
+  buildBadRelease('never-warms-up-5rps', changeByVersion(warmUp, injectFault(matchEveryRequest, slowDownBy(3))), {
     ...JVM,
     rps: 5,
-    change: changeByVersion(warmUp, injectFault(matchEveryRequest, slowDownBy(3))),
-    summaryPattern: NOT_PLAIN_GREEN,
   }),
   buildBadRelease(
     'cache-never-hits',
@@ -103,10 +100,10 @@ export const EXCUSE_SCENARIOS: readonly Scenario[] = [
     ...SERVICE,
     earlierRelease: { change: slowDownFreshPods(1.8) },
   }),
+  // The canary is only 11% slower than fresh pods of the old version, which is within the tolerance.
   buildUndecidableRelease('2x-slower-with-a-slow-control', {
     ...SERVICE,
     change: changeByVersion(slowDownFreshPods(1.8), beTwiceAsSlow),
-    summaryPattern: NOT_PLAIN_GREEN,
   }),
   buildBadRelease(
     'slows-with-each-request',

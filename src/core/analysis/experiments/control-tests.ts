@@ -12,6 +12,7 @@ import type { VersionRole } from '../../../base/util/units.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { countRequestsInRange, groupByPod } from '../counting/intervals.ts';
 import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES } from '../counting/trickle-successes.ts';
+import { isClearlySlower, measureLaterHalf } from '../questions/speed/lasting-slowdown.ts';
 import { hasCanaryMissedWarmUp } from '../questions/speed/warm-up-end.ts';
 import { type EventRate, scoreHigherRate, scorePoissonShortfall } from '../statistics/poisson.ts';
 import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
@@ -25,7 +26,7 @@ interface ControlReading {
   /** False while more requests could change the result. */
   readonly isComplete: boolean;
   /** What the service does with any version. Unset if the control lacks the symptom. */
-  readonly explanation?: Pick<Control, 'warmUp' | 'routedShare' | 'slowRoute'>;
+  readonly explanation?: Pick<Control, 'warmUp' | 'routedShare' | 'slowRoute' | 'laterHalf'>;
 }
 
 interface ControlTest {
@@ -55,39 +56,55 @@ const measureLatency = (metric: MetricState): number => {
   return 1 + sumPeriods(periods, 'extraLatency') / Math.max(1, sumPeriods(periods, 'requests'));
 };
 
+/** A control is fast if it is within the tolerance, and nearer to stable than to the canary. */
+const isControlFast = (control: SymptomLevel, canary: SymptomLevel): boolean =>
+  control.level < Math.min(RELEVANT_SLOWDOWN.factor, 1 + Math.abs(canary.level - 1) / 2);
+
+const hasSlowControlRunLongEnough = ({ canary, pods, laterHalf }: Control, metric: MetricState): boolean => {
+  // A second scrape shows how the latency falls.
+  if (listPodHistories(metric).some((periods) => periods.length < 2)) return false;
+  if (laterHalf !== undefined) return countRequests(metric) >= laterHalf.requests;
+  // The next pods will get older than the canary's did.
+  return countRequestsOfNewestPod(metric, pods) >= 2 * Math.max(FIRST_REQUESTS, canary.requests);
+};
+
+const measureSlowControl = ({ control, metric }: RunningControl): ControlReading | null => {
+  const { canary, pods, slowRoute, laterHalf } = control;
+  const warmUp = measureWarmUp('latency', metric);
+  if (warmUp === null) return null;
+  const measured = { level: measureLatency(metric), requests: countRequests(metric) };
+  if (isControlFast(measured, canary))
+    return { measured, isComplete: countRequestsOfNewestPod(metric, pods) >= 4 * FIRST_REQUESTS };
+
+  const onRoute = slowRoute && measureRouteLevels(metric).get(slowRoute.route);
+  const explanation = {
+    warmUp,
+    ...(onRoute && { slowRoute: { ...slowRoute, measured: onRoute } }),
+    ...(laterHalf && { laterHalf: { ...laterHalf, measured: measureLaterHalf(listPodHistories(metric)) } }),
+  };
+  return { measured, isComplete: hasSlowControlRunLongEnough(control, metric), explanation };
+};
+
 const slownessTest: ControlTest = {
   measureCanary: (_rollout, _spec, metric) =>
     haveFastPodsSlowedDown(metric)
       ? null
       : { level: measureLatency(metric), requests: countRequestsOfNewestPod(metric) },
-  measureControl: (_, { control: { canary, pods, slowRoute }, metric }) => {
-    const warmUp = measureWarmUp('latency', metric);
-    if (warmUp === null) return null;
-    const measured = { level: measureLatency(metric), requests: countRequests(metric) };
-    const requestsPerPod = countRequestsOfNewestPod(metric, pods);
-    if (measured.level < Math.min(RELEVANT_SLOWDOWN.factor, 1 + Math.abs(canary.level - 1) / 2))
-      return { measured, isComplete: requestsPerPod >= 4 * FIRST_REQUESTS };
-    // The next pods will get older than the canary's did. A second scrape shows how the latency falls.
-    const isComplete =
-      requestsPerPod >= 2 * Math.max(FIRST_REQUESTS, canary.requests) &&
-      listPodHistories(metric).every((periods) => periods.length > 1);
-    const onRoute = slowRoute && measureRouteLevels(metric).get(slowRoute.route);
-    return {
-      measured,
-      isComplete,
-      explanation: { warmUp, ...(onRoute && { slowRoute: { ...slowRoute, measured: onRoute } }) },
-    };
-  },
+  measureControl: (_rollout, running) => measureSlowControl(running),
 };
+
+/** A pod's first age groups may hold a short cold start, which says nothing about its later requests. */
+const COLD_START_GROUPS = 3;
 
 /** Returns the canary's latency as a multiple of what its control's warm-up allows. */
 export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_UP }: Control): number => {
+  if (symptom !== 'slowness') return 1;
+  // A control may run out of time before it is as old as the canary. Its last age group then stands for the next too.
+  const extraLatency = [...warmUp.extraLatency];
+  if (extraLatency.length > COLD_START_GROUPS) extraLatency.push(extraLatency.at(-1) ?? 0);
   const requests = Math.max(1, canary.requests);
-  // A control may run out of time before it is as old as the canary. Its last age group then stands for the next one
-  // too, unless it is one of the first three, which may hold a short cold start.
-  const extraLatency = [...warmUp.extraLatency, ...warmUp.extraLatency.slice(3).slice(-1)];
   const allowedLevel = 1 + computeLatencyAllowance({ ...warmUp, extraLatency }, { age: 0, requests }) / requests;
-  return symptom === 'slowness' ? canary.level / allowedLevel : 1;
+  return canary.level / allowedLevel;
 };
 
 /** Returns what a control for slowness must be compared with, from the canary's pods before they are replaced. */
@@ -96,9 +113,13 @@ export const recordCanaryWarmUp = (metric: MetricState): Pick<Control, 'canaryEx
   return { ...(warmUp && { canaryExtraLatency: warmUp.extraLatency }), ...(slowRoute && { slowRoute }) };
 };
 
+/** True if the last control ended clearly faster than the canary did after as many requests. */
+export const hasControlOvertakenCanary = ({ laterHalf }: Control): boolean =>
+  laterHalf?.measured !== undefined && isClearlySlower(laterHalf.canary, laterHalf.measured, RELEVANT_SLOWDOWN.factor);
+
 /** True if the canary is slow in another way than the control: on another route, or without getting faster. */
 export const isSlownessUnlikeControl = (control: Control): boolean =>
-  hasCanaryMissedWarmUp(control) || isRouteSlowOnlyInCanary(control);
+  hasCanaryMissedWarmUp(control) || hasControlOvertakenCanary(control) || isRouteSlowOnlyInCanary(control);
 
 const firstFailuresTest: ControlTest = {
   measureCanary: (_rollout, _spec, metric) => {

@@ -6,10 +6,13 @@ import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Control } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import { countPodRequests, measureLaterHalf } from '../questions/speed/lasting-slowdown.ts';
 import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
+import { listPodHistories } from '../windows/pod-history.ts';
 import { measureRequestsPerSecond } from './control-harm.ts';
-import { CONTROL_TESTS } from './control-tests.ts';
+import { CONTROL_TESTS, computeUnexplainedSlowdown } from './control-tests.ts';
 import { canRecheckMetric } from './doubt.ts';
+import { findSlowdownDoubt } from './slowdown-doubt.ts';
 
 /** A warm-up can differ with the load, so a later step may have a second control. */
 const MAX_CONTROLS = 2;
@@ -36,18 +39,33 @@ export const findControlBeforePods = (rollout: Rollout, symptom: Control['sympto
  * True if the old version can take the canary's place. The canary Deployment must be the rollout's own, and its Service
  * must have the old version's ports. A running check would test the wrong version.
  */
-export const canRunControl = (rollout: Rollout, spec: PlannedCounter, symptom: Control['symptom']): boolean => {
+const canReplaceCanary = (rollout: Rollout, spec: PlannedCounter): boolean => {
   const { target } = rollout.plan;
-  const controls = listControls(rollout);
   return (
     canRecheckMetric(rollout, spec) &&
     getWorkloadKind(target).canarySource === 'created' &&
     (target.wholeRelease?.portChanges ?? []).length === 0 &&
     (rollout.checks.workflows ?? []).every(({ state }) => state === 'passed') &&
-    controls.every(({ problem }) => problem === undefined) &&
-    controls.filter((control) => control.symptom === symptom).length < MAX_CONTROLS &&
-    findControlBeforePods(rollout, symptom) === null
+    listControls(rollout).every(({ problem }) => problem === undefined)
   );
+};
+
+/** True if a control is possible, and earlier ones have not already answered for this symptom. */
+export const canRunControl = (rollout: Rollout, spec: PlannedCounter, symptom: Control['symptom']): boolean =>
+  canReplaceCanary(rollout, spec) &&
+  listControls(rollout).filter((control) => control.symptom === symptom).length < MAX_CONTROLS &&
+  findControlBeforePods(rollout, symptom) === null;
+
+/** True if a control must settle a slowdown in the last step. Earlier controls were too short for that. */
+const needsLastControl = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
+  const doubt = findSlowdownDoubt(rollout, spec, metric);
+  if (doubt === null || !canReplaceCanary(rollout, spec)) return false;
+  if (listControls(rollout).some(({ laterHalf }) => laterHalf !== undefined)) return false;
+  const comparableControl = findControlBeforePods(rollout, 'slowness');
+  // The hold makes the pods older than any control was. That alone must not cause a rollback.
+  if (comparableControl === null) return doubt.experiment === 'control' || !canRunControl(rollout, spec, 'slowness');
+  // A longer control cannot explain more than one that was already too fast.
+  return doubt.experiment === 'control' && computeUnexplainedSlowdown(comparableControl) < RELEVANT_SLOWDOWN.factor;
 };
 
 const findControlledSymptom = (
@@ -66,15 +84,19 @@ const findControlledSymptom = (
 /** Returns the control for a metric's failed verdict, or null if a control cannot show another cause. */
 export const planControl = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): Control | null => {
   const symptom = findControlledSymptom(rollout, spec, metric);
-  if (symptom === null || !canRunControl(rollout, spec, symptom)) return null;
+  if (symptom === null) return null;
+  const isLastControl = symptom === 'slowness' && needsLastControl(rollout, spec, metric);
+  if (!isLastControl && !canRunControl(rollout, spec, symptom)) return null;
   const canary = CONTROL_TESTS[symptom].measureCanary(rollout, spec, metric);
   if (canary === null) return null;
   const pods = Math.max(1, rollout.observation?.canary?.replicas ?? 1);
+  const histories = listPodHistories(metric);
   return {
     symptom,
     pods,
     weight: rollout.traffic.desired.canary,
     canary,
     requestsPerSecond: measureRequestsPerSecond(metric.recentScrapes?.readings.canary ?? []),
+    ...(isLastControl && { laterHalf: { requests: countPodRequests(histories), canary: measureLaterHalf(histories) } }),
   };
 };

@@ -10,7 +10,6 @@ import { getWorkNoun, isWorker } from '../../../base/model/worker.ts';
 import { formatCount, formatRate, formatRatio, quoteRouteLabel } from '../../../base/util/format.ts';
 import { computeFailureRatio } from '../statistics/evidence.ts';
 import { listDisagreements } from './disagreements.ts';
-import { findUnconfirmedSlowdown } from './speed.ts';
 import { findVanishedRoute } from './vanished-route.ts';
 import { findStableDegradation } from './whole-service.ts';
 
@@ -59,7 +58,6 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
     describeVanishedRoute(rollout, metric),
   ]);
   if (isFinal || rollout.step === rollout.plan.steps.length - 1) concerns.push(...listDisagreements(rollout));
-  if (isFinal) concerns.push(...rollout.analysis.metrics.map((metric) => findUnconfirmedSlowdown(rollout, metric)));
   const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
   if (isFinal && busiest !== undefined && rollout.checks.load?.answeredAt == null)
     concerns.push(findWeakEvidence(rollout, busiest));

@@ -2,11 +2,11 @@
 
 import type { Control, Recheck } from '../../../base/model/recheck.ts';
 import { formatCount, formatRatio, quoteRouteLabel } from '../../../base/util/format.ts';
-import { hasCanaryMissedWarmUp, isRouteSlowOnlyInCanary } from '../../analysis/control.ts';
+import { hasCanaryMissedWarmUp, hasControlOvertakenCanary, isRouteSlowOnlyInCanary } from '../../analysis/control.ts';
 
 /** Returns a sentence that compares the control with the canary, or null if it was not measured. */
 export const describeControlResult = (control: Control): string | null => {
-  const { symptom, pods, canary, measured, slowRoute } = control;
+  const { symptom, pods, canary, measured, slowRoute, laterHalf } = control;
   if (measured === undefined) return null;
   const subject = pods === 1 ? 'A fresh pod of the old version' : `${pods} fresh pods of the old version`;
   const requests = `${pods === 1 ? 'its' : 'their'} first ${formatCount(measured.requests)} requests`;
@@ -15,6 +15,8 @@ export const describeControlResult = (control: Control): string | null => {
     case 'slowness':
       if (slowRoute?.measured !== undefined && isRouteSlowOnlyInCanary(control))
         return `${subject} had ${slowRoute.measured.level.toFixed(1)}x stable's latency on ${quoteRouteLabel(slowRoute.route)}, and the canary ${slowRoute.canary.level.toFixed(1)}x`;
+      if (laterHalf?.measured !== undefined && hasControlOvertakenCanary(control))
+        return `${subject} had ${laterHalf.measured.level.toFixed(1)}x stable's latency in the later half of ${requests}, and the canary ${laterHalf.canary.level.toFixed(1)}x`;
       return `${subject} had ${measured.level.toFixed(1)}x stable's latency in ${requests}, and the canary ${canary.level.toFixed(1)}x${hasCanaryMissedWarmUp(control) ? '. Only the old version got faster' : ''}`;
     case 'first-failures':
       return `${subject} failed ${formatCount(measured.level * pods)} of ${requests}`;

@@ -1,20 +1,13 @@
 // Most curves are from releases of the scenarios `jit-warm-up-uneven-pods` and `cache-never-hits`.
 
 import { expect, test } from 'vitest';
-import { LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
-import type { MetricState } from '../../../../src/base/model/metric.ts';
-import type { PlannedLatency } from '../../../../src/base/model/planned-metric.ts';
-import type { Control, Recheck } from '../../../../src/base/model/recheck.ts';
-import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
-import { getAgeAfterGroups } from '../../../../src/base/model/warm-up.ts';
+import type { Control } from '../../../../src/base/model/recheck.ts';
 import {
   computeUnexplainedSlowdown,
   hasCanaryMissedWarmUp,
+  isSlownessUnlikeControl,
   RELEVANT_SLOWDOWN,
 } from '../../../../src/core/analysis/control.ts';
-import { findEndlessWarmUp } from '../../../../src/core/analysis/verdict/speed.ts';
-import { toReferenceVersionCountKey } from '../../../../src/core/analysis/windows/latency-profiles.ts';
-import { buildTestRollout } from '../../../fakes/rollout.ts';
 
 const buildControl = (extraLatency: readonly number[], fields: Partial<Control>) =>
   ({ symptom: 'slowness', warmUp: { extraLatency, failures: 0 }, ...fields }) as Control;
@@ -65,26 +58,11 @@ test.each([
 });
 
 test.each([
-  { story: 'stays slow after a cold start', extraLatency: [5.2, 1.2, 1.2, 1.2, 1.2, 1.2], factor: 2.2 },
-  { story: 'was unlucky in its last 20 requests', extraLatency: [3, 0, 0.7], factor: null },
-  { story: 'is still getting faster', extraLatency: [2, 2, 1.9, 1.8, 1.6, 1.2], factor: null },
-])('reports the factor $factor for a canary that $story', ({ extraLatency, factor }) => {
-  const periods = extraLatency.map((extra, group) => {
-    const age = group === 0 ? 0 : getAgeAfterGroups(group);
-    const requests = getAgeAfterGroups(group + 1) - age;
-    return { age, requests, to: group, extraLatency: extra * requests };
-  });
-  const allCounts = {
-    [toCountKey(REQUESTS_KEY, '')]: 1,
-    [toCountKey(toReferenceVersionCountKey(LATENCY_SUM_KEY), '')]: 40,
-  };
-  const metric = {
-    podHistory: { periodsByPod: { 'checkout-canary-1': periods }, counts: {} },
-    latencyProfiles: { allCounts },
-  } as unknown as MetricState;
-  const rechecks = [{ control: buildControl([2, 2, 1.9], {}) } as Recheck];
-  const rollout = updateRollout(buildTestRollout(), { analysis: { rechecks } });
-  const spec = { kind: 'latency', bound: null, unit: 'ms' } as PlannedLatency;
+  { story: 'that became much faster does not explain', level: 2, requests: 700, isUnlike: true },
+  { story: 'on nodes that are nearly as slow explains', level: 2.7, requests: 700, isUnlike: false },
+  { story: 'that was faster in only 10 requests explains', level: 2, requests: 10, isUnlike: false },
+])('a last control $story a canary that is three times as slow', ({ level, requests, isUnlike }) => {
+  const laterHalf = { requests: 1_400, canary: { level: 3, requests: 700 }, measured: { level, requests } };
 
-  expect(findEndlessWarmUp(rollout, spec, metric)).toBe(factor);
+  expect(isSlownessUnlikeControl(buildControl([], { laterHalf }))).toBe(isUnlike);
 });

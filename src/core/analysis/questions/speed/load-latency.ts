@@ -58,7 +58,9 @@ export const addLatencyRound = (
   if (canary.length === 0 || stable.length === 0) return before;
   const getPodStart = ({ podAgeMs }: LoadRequestResult): Ms => at - podAgeMs;
   const arePodsGone = before === undefined || at - before.updatedAt > MAX_POD_SILENCE_MS;
-  const { podsSince, windows } = arePodsGone ? { podsSince: Math.min(...canary.map(getPodStart)), windows: [] } : before;
+  const { podsSince, windows } = arePodsGone
+    ? { podsSince: Math.min(...canary.map(getPodStart)), windows: [] }
+    : before;
   const fromOldestPods = canary.filter((result) => getPodStart(result) <= podsSince + POD_START_PRECISION_MS);
   if (fromOldestPods.length === 0) return before;
 
@@ -86,7 +88,9 @@ export const computeLoadMeans = (windows: readonly LatencyWindow[]): LoadMeans |
 const isSlower = ({ rounds, canary, stable, variance }: LoadMeans): boolean => {
   const increase = canary - stable;
   const minIncrease = computeMinIncrease(stable, RELEVANT_SLOWDOWN.ms);
-  return rounds >= MIN_ROUNDS.suspect && increase >= minIncrease && isIncreaseConfirmed(increase, variance, minIncrease);
+  return (
+    rounds >= MIN_ROUNDS.suspect && increase >= minIncrease && isIncreaseConfirmed(increase, variance, minIncrease)
+  );
 };
 
 /** True if the extra latency has not faded, even if `standardErrors` are taken off it. */

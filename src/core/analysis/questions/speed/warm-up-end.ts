@@ -9,33 +9,38 @@ import { computeSignificantFactor, sumExtraLatency } from '../../windows/warm-up
 export const MAX_IMPROVED_SHARE = 0.9;
 
 /** A rollback needs this many age groups, whose halves have 80 requests each. Fewer requests are too noisy. */
-export const MIN_AGE_GROUPS = 5;
+const MIN_AGE_GROUPS = 5;
 
 /** The old version's latency must have fallen by this factor more than the canary's. */
 const MIN_LAG = 1.25;
+/** A canary whose latency has risen counts as if it had risen by this factor, so the old version's must still fall. */
+const MAX_COUNTED_RISE = 1.05;
 
-/** Returns the latency, as a multiple of stable's, in the first half of one number of age groups and the second half of another. */
-export const measureHalves = (extraLatency: readonly number[], earlyGroups: number, lateGroups: number) => {
-  const [early, late] = [getAgeAfterGroups(earlyGroups) / 2, getAgeAfterGroups(lateGroups) / 2];
-  const first = 1 + sumExtraLatency(extraLatency, 0, early) / early;
-  const last = 1 + sumExtraLatency(extraLatency, late, late) / late;
-  return { last, change: last / first };
-};
+/** Returns the latency as a multiple of stable's, for the requests between two ages of a pod. */
+const measureLevel = (extraLatency: readonly number[], from: number, to: number): number =>
+  1 + sumExtraLatency(extraLatency, from, to - from) / (to - from);
 
 /**
  * Returns the canary's latency as a multiple of stable's if it stays slow, although the old version got faster at the
- * same age. Otherwise returns null. `canary` is its extra latency by age group.
+ * same age. Otherwise returns null. Both arguments are extra latencies by age group.
  */
 export const findMissedWarmUp = (canary: readonly number[], oldVersion: readonly number[]): number | null => {
-  const groups = Math.min(canary.length, oldVersion.length);
-  if (groups < MIN_AGE_GROUPS) return null;
-  const own = measureHalves(canary, groups, canary.length);
-  const hasOldVersionImproved =
-    MIN_LAG * measureHalves(oldVersion, groups, groups).change <= Math.min(1.05, own.change);
+  const sharedGroups = Math.min(canary.length, oldVersion.length);
+  if (sharedGroups < MIN_AGE_GROUPS) return null;
+  const sharedAge = getAgeAfterGroups(sharedGroups);
+  const canaryAge = getAgeAfterGroups(canary.length);
+
+  const canaryLevel = measureLevel(canary, canaryAge / 2, canaryAge);
+  const canaryChange = canaryLevel / measureLevel(canary, 0, sharedAge / 2);
+  if (canaryChange < MAX_IMPROVED_SHARE) return null;
+
+  const oldChange = measureLevel(oldVersion, sharedAge / 2, sharedAge) / measureLevel(oldVersion, 0, sharedAge / 2);
+  if (MIN_LAG * oldChange > Math.min(MAX_COUNTED_RISE, canaryChange)) return null;
+
   // Equal pods differ in speed, so the relevant factor must remain after the sampling error is taken off.
-  const error = computeSignificantFactor(getAgeAfterGroups(canary.length) / 2, getAgeAfterGroups(groups) / 2);
-  const isSlower = own.last / error >= RELEVANT_SLOWDOWN.factor * measureHalves(oldVersion, groups, canary.length).last;
-  return own.change >= MAX_IMPROVED_SHARE && hasOldVersionImproved && isSlower ? own.last : null;
+  const samplingError = computeSignificantFactor(canaryAge / 2, sharedAge / 2);
+  const oldLevel = measureLevel(oldVersion, canaryAge / 2, canaryAge);
+  return canaryLevel / samplingError >= RELEVANT_SLOWDOWN.factor * oldLevel ? canaryLevel : null;
 };
 
 export const hasCanaryMissedWarmUp = ({ canaryExtraLatency = [], warmUp }: Control): boolean =>

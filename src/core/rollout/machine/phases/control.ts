@@ -56,14 +56,17 @@ const describePodReplacementWait = (rollout: Rollout, now: Ms): string | null =>
 
 const getMaxControlMs = ({ timings }: Rollout['plan']): Ms => Math.max(MAX_RECHECK_MS, 3 * timings.counterIntervalMs);
 
+/** The last control must serve as many requests as the canary did in its steps, and in a hold of `no-data-timeout`. */
+const getMaxLastControlMs = (plan: Rollout['plan']): Ms => getMaxControlMs(plan) + 1.5 * plan.timings.noDataTimeoutMs;
+
 const describeControlWait = (rollout: Rollout, now: Ms): string | null => {
   const { verifiedAt } = rollout.stage;
   if (verifiedAt === null) return describeWeightWait(rollout, now) ?? 'the router';
   const running = findControlledMetric(rollout);
-  const isOver =
-    running === null ||
-    now - verifiedAt >= getMaxControlMs(rollout.plan) ||
-    CONTROL_TESTS[running.control.symptom].measureControl(rollout, running)?.isComplete;
+  if (running === null) return null;
+  const { symptom, laterHalf } = running.control;
+  const maxMs = laterHalf === undefined ? getMaxControlMs(rollout.plan) : getMaxLastControlMs(rollout.plan);
+  const isOver = now - verifiedAt >= maxMs || CONTROL_TESTS[symptom].measureControl(rollout, running)?.isComplete;
   return isOver ? null : 'the metrics of the old version';
 };
 
@@ -92,7 +95,7 @@ export const controlStages: readonly StageDefinition[] = [
     // With `route: replicas`, the pods start here.
     getPolledOperation: (rollout) => (isSplitByRouter(rollout) ? null : buildPodReplacement(rollout, 'old')),
     waitingFor: describeControlWait,
-    deadlineMs: (plan) => getWeightTimeoutMs(plan) + getMaxControlMs(plan),
+    deadlineMs: (plan) => getWeightTimeoutMs(plan) + getMaxLastControlMs(plan),
   }),
   definePodReplacementStage('control-end', 'new'),
 ];
