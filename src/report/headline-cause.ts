@@ -46,6 +46,7 @@ const CAUSE_TEXTS: Readonly<Record<PresetFailureCause, string>> = {
   'shared-counters': 'worker processes share their counters',
   'per-route': 'one route fails',
   overload: 'both versions degraded',
+  'breaks-stable': 'the old version fails beside it',
 };
 
 const describeCause = (rollout: Rollout, cause: PresetFailureCause): string => {

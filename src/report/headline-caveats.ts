@@ -2,6 +2,7 @@ import type { Concern } from '../base/model/concern.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { describeOutOfService, type PlannedWholeRelease } from '../base/model/whole-release.ts';
 import { findWhyNotAnalysed } from '../core/rollout/status.ts';
+import { describeBrokenStable, wasStableBroken } from './broken-stable.ts';
 import { describeWeakGates } from './gates.ts';
 import { type InlineText, inlineText, joinInline, toPlainText } from './inline.ts';
 import { countSkippedSteps } from './subject.ts';
@@ -10,7 +11,7 @@ import { countSkippedSteps } from './subject.ts';
 export const formatLogsOnlySuffix = ({ plan }: Rollout): string =>
   plan.metrics.length === 0 && plan.load === undefined ? ' · no request metrics, only logs' : '';
 
-const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
+const CONCERN_TEXTS: Readonly<Record<Exclude<Concern['kind'], 'stable-broken'>, string>> = {
   'uncounted-errors': 'it logs errors that the metrics do not count',
   'low-share': 'the canary did less than its share of the work',
   'silent-pods': 'some canary pods went silent',
@@ -34,15 +35,19 @@ export const formatConcernsSuffix = (members: readonly Rollout[]): InlineText =>
     members.flatMap((member) => [
       ...(member.analysis.concerns ?? [])
         .filter(({ kind }) => kind !== 'weak-evidence' || findWhyNotAnalysed(member) === null)
-        .map(({ kind }) => inlineText`${CONCERN_TEXTS[kind]}`),
+        .map(({ kind }) =>
+          kind === 'stable-broken' ? describeBrokenStable(member) : inlineText`${CONCERN_TEXTS[kind]}`,
+        ),
       ...describeWeakGates(member.plan, member),
     ]),
   );
 
-/** After a rollback or a halt, only a weakness of the metric that caused it matters. */
+/** After a rollback or a halt, only a weakness of the metric that caused it matters, and the harm to stable's users. */
 export const formatFailedGateSuffix = (rollout: Rollout): InlineText => {
   const metrics = rollout.plan.metrics.filter(({ name }) => name === rollout.reason?.metric);
-  return formatWarningsSuffix(describeWeakGates({ ...rollout.plan, metrics }, rollout));
+  const clauses = [...describeWeakGates({ ...rollout.plan, metrics }, rollout)];
+  if (wasStableBroken(rollout)) clauses.push(describeBrokenStable(rollout));
+  return formatWarningsSuffix(clauses);
 };
 
 export const formatSkippedStepsSuffix = (rollout: Rollout): string => {

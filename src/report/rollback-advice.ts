@@ -5,6 +5,7 @@ import { getNextStepForReason, NO_USERS_ADVICE } from '../base/findings/advice-b
 import type { Reason } from '../base/model/reason.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { isWorker } from '../base/model/worker.ts';
+import { findJobsBeforeCanaries, wasStableBroken } from './broken-stable.ts';
 import { findMainClientError, wereCallsCancelled } from './client-errors.ts';
 
 /** Every rollback report links to this documentation page. */
@@ -58,6 +59,28 @@ const adviseOnIdleCanary = ({ plan }: Rollout): string =>
     ? "Look for jobs in the canary's logs. If it took some, fix the hang. If it took none, check its connection to the queue, and that the queue has a partition for each pod"
     : "Look for requests in the canary's logs. If it got some, fix the hang. If it got none, split the traffic where users connect, or let clients reconnect";
 
+const didServiceRecoverWithoutCanary = ({ analysis }: Rollout): boolean =>
+  analysis.rechecks?.at(-1)?.outcome === 'recovered';
+
+const adviseOnDegradedVersions = (rollout: Rollout): string => {
+  if (didServiceRecoverWithoutCanary(rollout))
+    return "Find the new version's extra load on what both versions share, such as a database, and release the fixed version";
+  if (rollout.analysis.metrics.some(({ degraded }) => degraded?.wasRechecked))
+    return 'Stable fails without the canary too, so the rollback does not end this. Look for an incident, or for a change to what both versions share, and release again once stable is healthy';
+  return 'Check whether stable recovered with the rollback. If it did, the new version overloads a shared dependency. If it did not, release again after the incident';
+};
+
+/** Whatever caused the rollback, a stable that a migration has broken is the more urgent problem. */
+const adviseOnMigration = (rollout: Rollout): string | null => {
+  const jobs = findJobsBeforeCanaries(rollout);
+  const degradations = rollout.analysis.metrics.flatMap(({ degraded }) => degraded ?? []);
+  const isStillBroken = degradations.length > 0 && !didServiceRecoverWithoutCanary(rollout);
+  const isReleaseSuspected = wasStableBroken(rollout) || degradations.some(({ wasRechecked }) => wasRechecked);
+  if (jobs === null || !isStillBroken || !isReleaseSuspected) return null;
+  const versions = degradations.some(({ canary }) => canary === 'degraded') ? 'both versions' : 'the old version';
+  return `${jobs} ran before the canary, and probably broke ${versions}. The rollback does not undo a migration. Revert its change, or release a version that works with it`;
+};
+
 const adviseByCause = (rollout: Rollout, reason: Reason): string | null => {
   switch (reason.cause) {
     case 'oom-killed':
@@ -73,7 +96,9 @@ const adviseByCause = (rollout: Rollout, reason: Reason): string | null => {
     case 'shared-counters':
       return 'Export the sum of all workers, scrape the router or write an access log to stdout, and release again';
     case 'overload':
-      return 'Check whether stable recovered with the rollback. If it did, the new version overloads a shared dependency. If it did not, release again after the incident';
+      return adviseOnDegradedVersions(rollout);
+    case 'breaks-stable':
+      return 'The new version probably writes data that the old one cannot read. Make both versions read both formats, and release again';
     default:
       return null;
   }
@@ -91,6 +116,8 @@ const didMostCanaryRequestsFail = ({ plan, analysis }: Rollout): boolean =>
 export const getNextStepAfterRollback = (rollout: Rollout): string | null => {
   const { reason, plan } = rollout;
   if (reason === null) return null;
+  const migrationAdvice = adviseOnMigration(rollout);
+  if (migrationAdvice !== null) return migrationAdvice;
   if (reason.isServiceIdle)
     return isWorker(plan)
       ? 'Release again while the queue has jobs'

@@ -8,6 +8,7 @@ export const concernSchema = z.object({
   kind: z.enum([
     ...DISAGREEMENTS,
     'stable-degrades',
+    'stable-broken',
     'route-vanished',
     'slower',
     'weak-evidence',

@@ -11,6 +11,8 @@ export interface JournalEntry {
   /** `debug` lines appear only with step debug logging or in the CLI's verbose output, and never in a report. */
   readonly level: 'debug' | 'info' | 'warning' | 'error';
   readonly text: string;
+  /** Set for a warning that a person should see before the run ends. The action also prints it as an annotation. */
+  readonly isUrgent?: true;
 }
 
 /** The log that reports include. It is bounded, so that a long rollout cannot fill the runner's memory. */

@@ -74,6 +74,23 @@ export interface PendingShareCounts extends Readonly<Record<VersionRole, number>
 const routeCountsSchema = z.record(z.string().max(300), z.number().finite());
 const indexSchema = z.number().int().min(0);
 
+const degradationSchema = z.object({
+  /** When the degradation began, or when it reached the canary. */
+  since: instantSchema,
+  /** The time of the newest scrape. */
+  at: instantSchema,
+  /** The affected error rate or latency threshold, as an index of the metric's `streams`. */
+  index: indexSchema,
+  /** The highest share of failed or slow requests so far. */
+  ratio: countSchema,
+  /** How the canary compares with stable's history. */
+  canary: z.enum(['degraded', 'healthy', 'unknown']),
+  /** True once the failures have continued in a recheck, so that the canary's traffic does not cause them. */
+  wasRechecked: flagSchema,
+});
+/** A stable that fails or is slow far more often than before the rollout. */
+export type Degradation = Infer<typeof degradationSchema>;
+
 const stepResponsesSchema = z.object({
   stepIndex: indexSchema,
   canary: routeCountsSchema,
@@ -310,11 +327,8 @@ export const metricStateSchema = z.object({
    * are recorded at weights between 0% and 100%, if `isCountingResponses` holds. Unset under Flagger or Argo Rollouts.
    */
   traffic: trafficCountsSchema.optional(),
-  /**
-   * Set if both versions are doing far worse than stable did before the rollout. Only a preset's metrics are checked
-   * for this. `index` identifies the affected error rate or latency threshold in `streams`.
-   */
-  degraded: z.object({ since: instantSchema, at: instantSchema, index: indexSchema, ratio: countSchema }).optional(),
+  /** Set while stable is doing far worse than it did before the rollout. */
+  degraded: degradationSchema.optional(),
   /**
    * The latency of both versions by HTTP route. Only a latency metric records it. The field is not saved if the state
    * would be too large.

@@ -1,5 +1,6 @@
 // A `query` with its thresholds, whether the metrics provider evaluates it or the action computes it from counters.
 import { z } from 'zod';
+import { roundOffFloatError } from '../promql/arithmetic.ts';
 import { countSchema, flagSchema, type Infer, pollIntervalSchema, textSchema } from './schema.ts';
 
 export const querySchema = z.string().max(64 * 1024);
@@ -68,3 +69,14 @@ export const IMPLAUSIBLE_LATENCY_SECONDS = 100;
 
 /** A release needs this many user requests on the canary. Fewer could be health probes that were not subtracted. */
 export const MIN_REQUESTS_FOR_QUERY = 4;
+
+/** Returns the failure ratio at which the value `offset + factor * ratio` reaches its threshold, or null. */
+export const findFailureLimit = (
+  { offset, factor }: Pick<RecognisedGate['formula'], 'offset' | 'factor'>,
+  { min, max }: Pick<RecognisedGate, 'min' | 'max'>,
+): number | null => {
+  const threshold = factor > 0 ? max : min;
+  if (threshold === null) return null;
+  const ratio = roundOffFloatError((threshold - offset) / factor);
+  return ratio > 0 && ratio < 1 ? ratio : null;
+};

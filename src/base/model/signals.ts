@@ -9,7 +9,7 @@ export const SIGNALS = ['client-errors', 'unanswered', 'per-route', 'overload', 
 export type Signal = (typeof SIGNALS)[number];
 
 /** The checks that also apply to the team's own queries and counters. The others would overrule what these count. */
-export const QUERY_SIGNALS: readonly Signal[] = ['unanswered', 'exclude-probes'];
+export const QUERY_SIGNALS: readonly Signal[] = ['unanswered', 'overload', 'exclude-probes'];
 
 export const listChecksOffForOwnMetric = (turnedOff: readonly Signal[] = []): Signal[] =>
   SIGNALS.filter((signal) => !QUERY_SIGNALS.includes(signal) || turnedOff.includes(signal));
@@ -23,6 +23,7 @@ export const PRESET_FAILURE_CAUSES = [
   'shared-counters',
   'per-route',
   'overload',
+  'breaks-stable',
 ] as const;
 export type PresetFailureCause = (typeof PRESET_FAILURE_CAUSES)[number];
 

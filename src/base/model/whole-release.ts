@@ -388,6 +388,17 @@ export const listJobsAfterPromotion = (plan: PlannedWholeRelease): readonly stri
   ...listJobsRunByHelm(plan, 'after'),
 ];
 
+/** Names the migration Jobs and hooks that run before the canary, such as `Job migrate`. Returns null without any. */
+export const describeJobsBeforeCanary = (plan: PlannedWholeRelease | undefined): string | null => {
+  if (plan === undefined) return null;
+  const ownJobs = plan.migrations
+    .filter(({ ref, when }) => when === 'before' && (ref.kind === 'Job' || ref.kind === 'Pod'))
+    .map(({ ref }) => `${ref.kind} ${ref.name}`);
+  const jobs = [...ownJobs, ...listJobsRunByHelm(plan, 'before').map((name) => `Job ${name}`)];
+  if (jobs.length > 2) return `${jobs[0]} and ${jobs.length - 1} others`;
+  return jobs.length === 0 ? null : jobs.join(' and ');
+};
+
 const MAX_LISTED_CHANGES = 50;
 
 /**

@@ -167,7 +167,7 @@ const METRIC_SCHEMA = z
         .optional(),
       overload: buildBooleanSchema()
         .describe(
-          'For presets, hold and then roll back while both versions are far worse than before the rollout. Default: true.',
+          'Compare both versions with the time before the rollout, and roll back if the release made them far worse. Default: true.',
         )
         .optional(),
       'exclude-probes': buildBooleanSchema()

@@ -11,3 +11,4 @@ export { assessFullLoad } from './verdict/full-load-responses.ts';
 export { withMetricVerdicts } from './verdict/metric-verdict.ts';
 export { getTrickleDeadlineMs, isTrickleOver } from './verdict/trickle.ts';
 export { seemsTotalLower } from './verdict/unanswered.ts';
+export { findUsualRatio, isOnlyStableBroken } from './verdict/whole-service.ts';

@@ -5,14 +5,13 @@ import type { EvidenceSpec, MetricSource, PresetSpec } from '../../base/model/me
 import { DEFAULT_REPLICA_LABELS } from '../../base/model/metric-spec.ts';
 import type { PlannedCounter, PlannedMetric } from '../../base/model/planned-metric.ts';
 import { canAnswer } from '../../base/model/planned-metric.ts';
-import type { RecognisedGate } from '../../base/model/query-gate.ts';
+import { findFailureLimit } from '../../base/model/query-gate.ts';
 import { countsOnlySomeRequests } from '../../base/model/query-value.ts';
 import type { Signal } from '../../base/model/signals.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { hasStickySessions } from '../../base/model/sticky.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
-import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { parseAggregatedRatio } from '../../base/promql/counter-ratios.ts';
 import {
   hasVersionPlaceholder,
@@ -67,17 +66,6 @@ const findWholeCounter = (metric: PlannedMetric): PlannedCounter | null => {
   return counter.work !== 'other' || counter.source === 'vendor' || counter.source === 'endpoint' ? counter : null;
 };
 
-/** Returns the failure ratio at which the value `offset + factor * ratio` reaches its threshold, or null. */
-const findFailureLimit = (
-  { offset, factor }: Pick<RecognisedGate['formula'], 'offset' | 'factor'>,
-  { min, max }: Pick<RecognisedGate, 'min' | 'max'>,
-): number | null => {
-  const threshold = factor > 0 ? max : min;
-  if (threshold === null) return null;
-  const ratio = roundOffFloatError((threshold - offset) / factor);
-  return ratio > 0 && ratio < 1 ? ratio : null;
-};
-
 /** Labels that say whose series they are. Any other label may select a route or a dependency. */
 const OWNER_LABEL_PATTERN = /^(?:(?:kubernetes_|exported_)?namespace|job|app|service|container|cluster|reporter)$/;
 
@@ -128,7 +116,6 @@ const listDisabledChecks = ({ spec, target, listed, unusable }: SourceSearch): r
     disabled.delete('unanswered');
   if (entries.length === 0 || entries.some(({ kind }) => kind === 'preset')) return [...disabled];
 
-  disabled.add('overload');
   if ([...listed, ...unusable].some((metric) => canAnswer(metric, 'success'))) disabled.add('client-errors');
   // One impatient client may stay on the canary with sticky sessions.
   if (hasStickySessions(target)) disabled.add('unanswered');

@@ -25,7 +25,6 @@ test("advises no input that is rejected if each version answers 404 for the othe
 });
 
 test.each([
-  ['breaks-stable', /⚠️.*stable's errors/],
   ['route-vanishes', /⚠️.*route/],
   ['equal-0.2rps', /⚠️.*(few|little)/],
 ])('the headline of the promoted release %s matches %s', async (name, pattern) => {

@@ -123,7 +123,7 @@ export const LIKE_WITH_LIKE_SCENARIOS: readonly Scenario[] = [
     injectFault(matchShareOfRequests(0.03), ({ ms }) => ({ ms: ms + 1000 })),
     { ...SERVICE, exporter: 'traefik' },
   ),
-  buildGoodRelease('breaks-stable', { ...SERVICE, change: breakStableWithTheWeight, summaryPattern: /^###.*⚠️/m }),
+  buildBadRelease('breaks-stable', breakStableWithTheWeight, SERVICE),
   buildGoodRelease('route-vanishes', { ...SERVICE, rps: 50, change: loseCheckouts, summaryPattern: /^###.*⚠️/m }),
   buildBadRelease('hashed-assets', requestHashedAssets, { ...SERVICE, summaryPattern: /sticky: true/ }),
 ];

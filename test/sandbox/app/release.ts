@@ -41,7 +41,7 @@ export interface AppReleaseResult {
   readonly harmed: number;
 }
 
-type RunControls = Pick<ActionBundleOptions, 'onLine' | 'die' | 'cancel' | 'env'>;
+type RunControls = Pick<ActionBundleOptions, 'onLine' | 'die' | 'cancel' | 'env' | 'workspace'>;
 
 export interface AppSandbox {
   readonly sandbox: Sandbox;

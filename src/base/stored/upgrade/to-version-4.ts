@@ -125,6 +125,7 @@ const ROLLOUT_EDITS: readonly JsonEdit[] = [
   ['record', addDefaults({ weightChanges: [], findings: [] })],
   ['analysis.metrics', withTotalsBeforeSteps],
   ['analysis.metrics', withQuality],
+  ['analysis.metrics.degraded', addDefaults({ canary: 'degraded' })],
   ['analysis.metrics.traffic.countsByStep', addDefaults({ canaryPodMs: 0 })],
   ['analysis.metrics.latencyProfiles', addDefaults({ meanLatencyLogEvidence: {} })],
   ['analysis.metrics.podAges', addDefaults({ progressByPod: {} })],

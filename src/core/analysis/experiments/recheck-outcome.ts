@@ -22,6 +22,8 @@ const CLEAR_LOG_ODDS = Math.log(1000);
 /** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
 const MIN_LOG_ODDS_CONTINUED = Math.log(10);
 const MIN_LOG_ODDS_RATE_RECOVERED = Math.log(5);
+/** Stable gets this long to recover from data that the canary wrote, however often it is scraped. */
+const MIN_OUTAGE_RECHECK_MS: Ms = 20_000;
 
 /**
  * Returns the Poisson log-likelihood ratio for the degraded level against the healthy one, in the scrapes since a time.
@@ -89,19 +91,25 @@ export const findRecheckOutcome = (
 
   const score = scoreSince(since);
   if (score <= -CLEAR_LOG_ODDS) return symptomEnded;
+  // Beside a healthy canary, every second at weight 0 prolongs stable's outage.
+  const isStableOutage = rollbackReason.cause === 'breaks-stable';
+  if (isStableOutage && score >= CLEAR_LOG_ODDS && now - since >= MIN_OUTAGE_RECHECK_MS)
+    return { outcome: 'continued', baseline: null };
   if (now - since < durationMs) return null;
   const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterIntervalMs));
   if (lateScore <= -CLEAR_LOG_ODDS) return symptomEnded;
 
   // An overloaded dependency may need minutes to work off its backlog.
   const needsRecovery = doubt.signal === 'overload' || (mustReturn && score >= MIN_LOG_ODDS_CONTINUED);
-  const endsAt = since + Math.max(durationMs, needsRecovery ? MAX_DEGRADED_HOLD_MS : 0);
+  const endsAt = since + Math.max(durationMs, needsRecovery && !isStableOutage ? MAX_DEGRADED_HOLD_MS : 0);
   if (now < endsAt) return null;
   const lastScrapeAt = metric.recentScrapes?.readings.stable.at(-1)?.to ?? 0;
   const hasData = computeObservedMs(metric, since, counterIntervalMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
   if (!hasData) return now < endsAt + plan.timings.noDataTimeoutMs ? null : { outcome: 'no-data', baseline: null };
 
-  // The request rate also drifts by itself, so it must clearly recover to count against the canary.
-  const minScore = doubt.signal === 'unanswered' ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
+  // The request rate also drifts by itself, and a rollback to a broken stable is the worst outcome. Both must clearly
+  // recover to count against the canary.
+  const minScore =
+    doubt.signal === 'unanswered' || isStableOutage ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
   return score < minScore ? symptomEnded : { outcome: 'continued', baseline: measureBaseline(metric, since) };
 };

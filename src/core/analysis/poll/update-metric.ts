@@ -43,7 +43,7 @@ import {
   recordFailureBurstsOfTestedVersion,
 } from '../service/overdispersion.ts';
 import { ZERO_COUNTS } from '../statistics/evidence.ts';
-import { trackSharedDegradation } from '../verdict/whole-service.ts';
+import { trackDegradation } from '../verdict/whole-service.ts';
 import {
   compareCanaryAndStableScrapes,
   getEvidenceStepIndex,
@@ -86,7 +86,7 @@ export const updateCounterMetric = (
   const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
   const withObservedShare = updateObservedTrafficShare(measured, [canary.counterGap, stable.counterGap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
-  let updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
+  let updatedMetric = trackDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
   if (spec.judge !== 'comparison')
     updatedMetric = measureRecognisedQuery(rollout, spec, spec.gate, updatedMetric, { canary, stable }, now);
 

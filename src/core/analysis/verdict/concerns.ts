@@ -11,7 +11,6 @@ import { formatCount, formatRate, formatRatio, quoteRouteLabel } from '../../../
 import { computeFailureRatio } from '../statistics/evidence.ts';
 import { listDisagreements } from './disagreements.ts';
 import { findVanishedRoute } from './vanished-route.ts';
-import { findStableDegradation } from './whole-service.ts';
 
 const describeVanishedRoute = (rollout: Rollout, metric: MetricState): Concern | null => {
   const vanished = findVanishedRoute(rollout, metric);
@@ -53,10 +52,7 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
       (spec) => spec.name === name && spec.kind === 'counted' && !spec.dryRun && isMetricInUse(rollout, name),
     ),
   );
-  const concerns = errorMetrics.flatMap((metric) => [
-    findStableDegradation(rollout, metric, isFinal),
-    describeVanishedRoute(rollout, metric),
-  ]);
+  const concerns = errorMetrics.map((metric) => describeVanishedRoute(rollout, metric));
   if (isFinal || rollout.step === rollout.plan.steps.length - 1) concerns.push(...listDisagreements(rollout));
   const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
   if (isFinal && busiest !== undefined && rollout.checks.load?.answeredAt == null)

@@ -1,35 +1,31 @@
-// Detects a new version that overloads a shared dependency. Both versions then degrade equally, so comparing them shows
-// nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
-// same, except that it does not follow the weight.
+// Compares both versions with stable's history, and decides what a degraded service means for the canary. An unrelated
+// incident looks the same as harm from the release, except that it does not follow the weight, and that it ends.
 
-import type { Concern } from '../../../base/model/concern.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
-import type { MetricState } from '../../../base/model/metric.ts';
+import type { Degradation, MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import type { Symptom } from '../../../base/model/recheck.ts';
-import { toReportedCounts } from '../../../base/model/reported-counts.ts';
-import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
+import { findFailureLimit } from '../../../base/model/query-gate.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import { MAX_OVERLOAD_RETURN_MS, type Symptom } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
-import { formatDuration, formatNumber, formatRate, formatRatio, formatWeight } from '../../../base/util/format.ts';
-import type { VersionRole } from '../../../base/util/units.ts';
+import { describeJobsBeforeCanary } from '../../../base/model/whole-release.ts';
+import { formatDuration, formatNumber, formatRatio } from '../../../base/util/format.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { getMetricCalibration } from '../counting/calibration.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
 import { getNewestScrapeTime } from '../counting/failed-scrapes.ts';
 import { getMsPerHistogramUnit } from '../counting/histograms.ts';
+import { groupByPod } from '../counting/intervals.ts';
 import { toStreamCountName } from '../counting/service-counts.ts';
-import { canRecheck, isSymptomExplained } from '../experiments/doubt.ts';
+import { canRecheckMetric, isSymptomExplained } from '../experiments/doubt.ts';
 import { buildFailure, buildVerdict } from '../questions/answer.ts';
-import { getCurrentDispersion } from '../service/dispersion-learning.ts';
+import { formatFailureRates } from '../questions/verdict-text.ts';
+import { findDegradation, type ServiceWindows } from '../questions/whole-service.ts';
 import { compareWithRecurringIncidents } from '../service/recurring-incidents.ts';
-import {
-  addRequestCounts,
-  computeFailureRatio,
-  computeKlDivergence,
-  sumRequestCounts,
-} from '../statistics/evidence.ts';
-import { CLEAR_CHANGE, isClearlyHigher, toFailureRate } from '../statistics/poisson.ts';
 import { getLastRecheckEnd, MAX_DEGRADED_HOLD_MS } from '../windows/rechecks.ts';
 import type { Check } from './check.ts';
 
@@ -38,42 +34,78 @@ import type { Check } from './check.ts';
  * also exceed that usual share by `failed` for failed requests, or by `slow` for slow requests.
  */
 const DEGRADATION_LIMITS = { times: 3, failed: 0.01, slow: 0.1 } as const;
-/**
- * The overload check ignores latency bounds below this, because such a short delay does not harm users. The user's own
- * `bound` is exempt.
- */
+/** Latency bounds below this are ignored, because such a short delay does not harm users. The user's `bound` is exempt. */
 const MIN_HARMFUL_LATENCY_MS = 100;
-/** The log-likelihood ratio at which a degradation counts as significant. */
-const MIN_LOG_ODDS = Math.log(20);
-const MIN_DEGRADED_FAILURES = 5;
+const MIN_WINDOW_MS: Ms = 30_000;
+/** Failures that followed a migration and outlasted a recheck will hardly end by themselves. */
+const MAX_HOLD_AFTER_MIGRATION_MS: Ms = 60_000;
 
-/**
- * Returns stable's usual share of failed or slow requests, or null if it is unknown. Without history, stable's share in
- * the first step is used.
- */
-const findBaselineFailureRatio = (
-  { record: { steps } }: Rollout,
-  spec: PlannedCounter,
-  index: number,
-): number | null => {
-  const firstStepMetric =
-    steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
-  return spec.signals?.baselineFailureRatios[index] ?? firstStepMetric?.stable ?? null;
+/** Returns stable's share of failed or slow requests before the release. Without history, its first step stands in. */
+export const findUsualRatio = ({ record: { steps } }: Rollout, spec: PlannedCounter, index: number): number | null => {
+  const fromHistory = spec.signals?.baselineFailureRatios[index];
+  if (fromHistory !== undefined) return fromHistory;
+  if (steps.length < 2 || index > 0) return null;
+  const { requests, failures } = steps[0]?.metrics.find(({ name }) => name === spec.name) ?? {};
+  return requests && failures && requests.stable > 0 ? failures.stable / requests.stable : null;
 };
 
-const computeDegradationThreshold = (spec: PlannedCounter, bound: number | null, baseline: number): number | null => {
-  if (spec.kind === 'counted')
-    return Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.failed, spec.floor ?? 0);
+/** Returns the share above which a version is degraded, or null if this latency is not worth asking about. */
+const computeLimit = (spec: PlannedCounter, bound: number | null, usualRatio: number): number | null => {
+  const { times, failed, slow } = DEGRADATION_LIMITS;
+  if (spec.kind === 'counted') {
+    const isRatioQuery = spec.judge !== 'comparison' && spec.gate.formula.statistic === 'failure-ratio';
+    const acceptedRatio = isRatioQuery ? findFailureLimit(spec.gate.formula, spec.gate) : spec.floor;
+    return Math.max(times * usualRatio, usualRatio + failed, acceptedRatio ?? 0);
+  }
+  // A latency query's threshold says how slow is too slow.
+  if (spec.judge !== 'comparison') return null;
   const isRelevantBound =
     spec.bound === null
       ? (bound ?? 0) * (getMsPerHistogramUnit(spec) ?? 0) >= MIN_HARMFUL_LATENCY_MS
       : bound === spec.bound;
-  return isRelevantBound ? Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.slow) : null;
+  return isRelevantBound ? Math.max(times * usualRatio, usualRatio + slow) : null;
 };
 
-const isClearlyAbove = (counts: RequestCounts, limit: number, dispersion: number): boolean => {
-  const ratio = computeFailureRatio(counts);
-  return ratio > limit && (counts.requests * computeKlDivergence(ratio, limit)) / dispersion >= MIN_LOG_ODDS;
+/** Returns stable's newest scrape of each pod, the one before it, and its recent scrapes without the worst pod. */
+const cutStableScrapes = (scrapes: readonly ScrapeReading[], index: number, at: Ms, periodMs: Ms): RequestCounts[] => {
+  const newest = scrapes.filter(({ to }) => to > at - periodMs);
+  const earlier = scrapes.filter(({ to }) => to <= at - periodMs && to > at - 2 * periodMs);
+  const countFailures = (own: readonly ScrapeReading[]): number => sumScrapedCounts(own, index).failures;
+  const pods = groupByPod([...earlier, ...newest]).toSorted((a, b) => countFailures(b) - countFailures(a));
+  const cuts = [newest, earlier];
+  if (pods.length > 1) cuts.push(pods.slice(1).flat());
+  return cuts.map((cut) => sumScrapedCounts(cut, index));
+};
+
+const buildWindows = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  index: number,
+): ServiceWindows | null => {
+  const usualRatio = findUsualRatio(rollout, spec, index);
+  if (usualRatio === null) return null;
+  const limit = computeLimit(spec, metric.streams[index]?.latencyBound ?? null, usualRatio);
+  if (limit === null) return null;
+
+  const at = getNewestScrapeTime(metric);
+  const { counterIntervalMs } = rollout.plan.timings;
+  const windowMs = Math.max(MIN_WINDOW_MS, 1.25 * counterIntervalMs);
+  const listScrapesAfter = (version: VersionRole, start: Ms): readonly ScrapeReading[] =>
+    (metric.recentScrapes?.readings[version] ?? []).filter(
+      ({ pod, from, to }) => to > start && from >= getLastRecheckEnd(rollout) && pod !== metric.sickPod?.name,
+    );
+  const onset = metric.degraded?.since ?? at;
+  const cutMs = Math.max(MIN_WINDOW_MS / 2, counterIntervalMs);
+  return {
+    usualRatio,
+    limit,
+    dispersion: getMetricCalibration(rollout.plan.analysis, spec.name).dispersion,
+    stable: sumScrapedCounts(listScrapesAfter('stable', at - windowMs), index),
+    canary: sumScrapedCounts(listScrapesAfter('canary', at - windowMs), index),
+    stableCuts: cutStableScrapes(listScrapesAfter('stable', 0), index, at, cutMs),
+    canarySinceOnset: sumScrapedCounts(listScrapesAfter('canary', onset - windowMs), index),
+  };
 };
 
 const toOverloadSymptom = (index: number): Symptom => ({
@@ -82,100 +114,128 @@ const toOverloadSymptom = (index: number): Symptom => ({
   route: null,
 });
 
-/** Records since when both versions have been degraded, for a preset's metric. */
-export const trackSharedDegradation = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): MetricState => {
-  const { recentScrapes, degraded } = metric;
-  const isApplicable =
-    metric.versionUnderTest === 'canary' && !isWithdrawingCanary(rollout) && !isCountingMatchStep(rollout);
-  if (!isApplicable || recentScrapes === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
+const findStreamDegradation = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  index: number,
+): Degradation | null => {
+  const windows = buildWindows(rollout, spec, metric, index);
+  const previous = metric.degraded?.index === index ? metric.degraded : null;
+  const answer = windows && findDegradation(windows, previous);
+  if (answer === null) return null;
+  // Slowness counts only if the canary may have caused it for both versions. Traffic alone can make a service slow.
+  if (spec.kind === 'latency') {
+    if (answer.canary !== 'degraded' || isSymptomExplained(rollout, metric, toOverloadSymptom(index))) return null;
+  }
   const at = getNewestScrapeTime(metric);
-  if (at === 0) return metric;
-  const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterIntervalMs);
-  const { dispersion } = getMetricCalibration(rollout.plan.analysis, spec.name);
-  const listRecent = (version: VersionRole) =>
-    recentScrapes.readings[version].filter(
-      ({ pod, from, to }) => to > at - windowMs && from >= getLastRecheckEnd(rollout) && pod !== metric.sickPod?.name,
-    );
-  const degradedStreams = metric.streams.flatMap(({ latencyBound }, index) => {
-    const baseline = findBaselineFailureRatio(rollout, spec, index);
-    const threshold = baseline === null ? null : computeDegradationThreshold(spec, latencyBound, baseline);
-    if (baseline === null || threshold === null || isSymptomExplained(rollout, metric, toOverloadSymptom(index)))
-      return [];
-    const [canary, stable] = [
-      sumScrapedCounts(listRecent('canary'), index),
-      sumScrapedCounts(listRecent('stable'), index),
-    ];
-    const combined = addRequestCounts(canary, stable);
-    const ratio = computeFailureRatio(combined);
-    if (ratio <= threshold) return [];
-    // If only one version is degraded, the normal comparison handles it. A canary that fixes a failing stable must not
-    // be held.
-    const halfwayToThreshold = (baseline + threshold) / 2;
-    const areBothDegraded =
-      Math.min(...[canary, stable].map(computeFailureRatio)) >= Math.max(halfwayToThreshold, ratio / 4);
-    // At a high weight stable has few requests. One stray failure there must not turn a bad canary into an incident.
-    const isSignificant =
-      combined.failures >= MIN_DEGRADED_FAILURES &&
-      isClearlyAbove(combined, threshold, dispersion) &&
-      isClearlyAbove(stable, halfwayToThreshold, dispersion);
-    const isStillDegraded =
-      degraded?.index === index && (computeFailureRatio(canary) > baseline || canary.requests < 1 / ratio);
-    return isStillDegraded || (areBothDegraded && isSignificant) ? [{ index, ratio }] : [];
-  });
-  const worst = degradedStreams.find(({ index }) => index === degraded?.index) ?? degradedStreams[0];
-  return { ...metric, degraded: worst && { ...worst, since: degraded?.since ?? at, at } };
+  // The hold is timed from when the canary failed, however long stable had been broken by then.
+  const hasCanaryJustFailed = answer.canary === 'degraded' && metric.degraded?.canary !== 'degraded';
+  const since = hasCanaryJustFailed ? at : (metric.degraded?.since ?? at);
+  const wasRechecked = previous?.wasRechecked === true || hasJustContinuedInRecheck(rollout, spec, at);
+  return { ...answer, index, since, at, ...(wasRechecked && { wasRechecked }) };
 };
 
-/** Returns the verdict on a service whose versions are both degraded, or null if they are not. */
-export const askWholeService: Check = (rollout, spec, metric) => {
-  const { degraded, streams } = metric;
-  if (degraded === undefined) return null;
-  const { index, ratio, since, at } = degraded;
-  const bound = streams[index]?.latencyBound ?? null;
-  const symptomText =
+/** All sources count the same requests, so a recheck of one source's failures answers for the others too. */
+const hasJustContinuedInRecheck = ({ plan, analysis }: Rollout, spec: PlannedCounter, at: Ms): boolean => {
+  const recheck = analysis.rechecks?.findLast(({ doubt }) => doubt.signal === 'overload');
+  if (spec.kind !== 'counted' || recheck?.outcome !== 'continued') return false;
+  const rechecked = plan.metrics.find(({ name }) => name === recheck.rollbackReason.metric);
+  return rechecked?.kind === 'counted' && at - (recheck.restoredAt ?? at) < MAX_OVERLOAD_RETURN_MS;
+};
+
+/** Records whether stable is far worse than before the release, and whether the canary is too. */
+export const trackDegradation = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): MetricState => {
+  const isCanaryServing =
+    metric.versionUnderTest === 'canary' &&
+    !isWithdrawingCanary(rollout) &&
+    !isCountingMatchStep(rollout) &&
+    !hasStageFlag(rollout.stage, 'isRecheck');
+  if (!isCanaryServing || !isPresetCheckEnabled(spec.signals, 'overload') || getNewestScrapeTime(metric) === 0)
+    return metric;
+  const found = metric.streams.flatMap((_, index) => findStreamDegradation(rollout, spec, metric, index) ?? []);
+  return { ...metric, degraded: found.find(({ index }) => index === metric.degraded?.index) ?? found[0] };
+};
+
+/** Compares a degradation with the short incidents that stable's history has again and again. */
+const compareWithIncidents = (rollout: Rollout, spec: PlannedCounter, metric: MetricState, { index }: Degradation) =>
+  compareWithRecurringIncidents(
+    rollout.plan,
+    metric,
+    toOverloadSymptom(index),
+    findUsualRatio(rollout, spec, index) ?? 0,
+  );
+
+/** True if the old version fails and the canary does not, and neither a sick pod nor a usual incident explains it. */
+export const isOnlyStableBroken = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
+  const { degraded, sickPod } = metric;
+  if (degraded?.canary !== 'healthy') return false;
+  if (degraded.wasRechecked) return true;
+  // A router's counts have no pods, so they include the sick pod that the app's counts leave out.
+  const includesSickPod =
+    sickPod === undefined && rollout.analysis.metrics.some((other) => other.sickPod?.symptom === 'errors');
+  return !includesSickPod && compareWithIncidents(rollout, spec, metric, degraded) === 'lasts-longer';
+};
+
+/** Stable's failures are the canary's fault if they stop without it. Otherwise only the new version ends them. */
+const judgeBrokenStable = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  { index, ratio, wasRechecked }: Degradation,
+): MetricVerdict | null => {
+  if (wasRechecked || !canRecheckMetric(rollout, spec)) return null;
+  const healthyLevel = findUsualRatio(rollout, spec, index) ?? 0;
+  const state = `stable fails ${formatRatio(ratio)} of its requests, up from ${formatRatio(healthyLevel)} before the rollout, and the canary does not`;
+  const recheckCause = { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel };
+  return { ...buildFailure('breaks-stable', state), recheckCause };
+};
+
+const describeDegradedVersions = (spec: PlannedCounter, bound: number | null, windows: ServiceWindows): string => {
+  const symptom =
     bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
-  const healthyLevel = findBaselineFailureRatio(rollout, spec, index) ?? 0;
-  const state = `${formatRatio(ratio)} of requests ${symptomText} on both versions, up from ${formatRatio(healthyLevel)} before the rollout`;
-  const incident = compareWithRecurringIncidents(rollout.plan, metric, toOverloadSymptom(index), healthyLevel);
-  if (incident === 'has-ended') return null;
-  if (incident === 'may-end') {
-    const explanation = `${state}. Stable's history has several such incidents. The weight is held until this one ends`;
-    return { kind: 'held', evidenceScore: null, explanation };
-  }
-  if (canRecheck(rollout) && !spec.dryRun) {
-    const recheckCause = { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel };
+  return `requests ${symptom} on both versions: ${formatFailureRates(windows)}, up from ${formatRatio(windows.usualRatio)} before the rollout`;
+};
+
+/** A canary that is worse than stable's history never passes. An incident gets time to end. */
+const judgeDegradedVersions = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  degraded: Degradation,
+): MetricVerdict | null => {
+  const { index, ratio, since, at, wasRechecked } = degraded;
+  const incident = compareWithIncidents(rollout, spec, metric, degraded);
+  const windows = buildWindows(rollout, spec, metric, index);
+  if (incident === 'has-ended' || windows === null) return null;
+
+  const state = describeDegradedVersions(spec, metric.streams[index]?.latencyBound ?? null, windows);
+  if (incident === 'may-end')
+    return buildVerdict(
+      'held',
+      `${state}. Stable's history has several such incidents. The weight is held until this one ends`,
+    );
+  if (!wasRechecked && canRecheckMetric(rollout, spec)) {
+    const recheckCause = { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel: windows.usualRatio };
     return { ...buildFailure('overload', state), recheckCause };
   }
-  const wait = `The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`;
-  if (at - since < MAX_DEGRADED_HOLD_MS) return buildVerdict('held', `${state}. ${wait}`);
-  const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
-  return buildFailure('overload', `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}`);
+
+  const jobs = describeJobsBeforeCanary(rollout.plan.target.wholeRelease);
+  const maxHoldMs = wasRechecked && jobs !== null ? MAX_HOLD_AFTER_MIGRATION_MS : MAX_DEGRADED_HOLD_MS;
+  const heldMs = at - Math.max(since, getLastRecheckEnd(rollout));
+  if (heldMs < maxHoldMs)
+    return buildVerdict(
+      'held',
+      `${state}. The weight is held until they recover, for up to ${formatDuration(maxHoldMs)}`,
+    );
+  const outcome = wasRechecked
+    ? 'The problem continued at weight 0, and has not ended'
+    : `They did not recover in ${formatDuration(heldMs)}`;
+  return buildFailure('overload', `${state}. ${outcome}`);
 };
 
-/** Reports a stable whose error rate was clearly higher in each of the last two steps than in the steps before them. */
-export const findStableDegradation = (rollout: Rollout, metric: MetricState, isFinal: boolean): Concern | null => {
-  const countStable = ({ metrics }: StepRecord): RequestCounts => {
-    const { requests, failures } = metrics.find(({ name }) => name === metric.name) ?? {};
-    return { requests: requests?.stable ?? 0, failures: failures?.stable ?? 0 };
-  };
-  const steps = rollout.record.steps.filter((step) => step.weight > 0 && countStable(step).requests > 0);
-  const split = Math.max(1, steps.length - 2);
-  const [earlier, later] = [steps.slice(0, split), steps.slice(split)];
-  // One step may have had an incident, and the next one will tell. A pod that fell sick has a warning of its own.
-  const hasPodFallenSick =
-    metric.sickPod?.name !== getMetricCalibration(rollout.plan.analysis, metric.name).sickPod?.name;
-  if ((later.length < 2 && !isFinal) || hasPodFallenSick) return null;
-  const [before, after] = [sumRequestCounts(earlier.map(countStable)), sumRequestCounts(later.map(countStable))];
-  const staysHigh = later.every((step) => computeFailureRatio(countStable(step)) > computeFailureRatio(after) / 2);
-  const canary = toReportedCounts(metric.step.canary);
-  // An incident raises the canary's rate as much.
-  const isOnlyStable = computeFailureRatio(canary) < computeFailureRatio(after) / CLEAR_CHANGE.factor;
-  const dispersion = getCurrentDispersion(rollout, metric);
-  if (!staysHigh || !isOnlyStable || !isClearlyHigher(toFailureRate(after), toFailureRate(before), dispersion))
-    return null;
-  const rates = `${formatRate(before.failures, before.requests)} to ${formatRate(after.failures, after.requests)}`;
-  return {
-    kind: 'stable-degrades',
-    text: `Stable's error rate rose with the canary's weight, from ${rates} at ${formatWeight(later[0]?.weight ?? 0)} and above. The new version may write data that the old one cannot read. Check that before you roll back`,
-  };
+/** Returns the verdict on the canary of a degraded service, or null if it adds nothing to the comparison. */
+export const askWholeService: Check = (rollout, spec, metric) => {
+  const { degraded } = metric;
+  if (degraded?.canary === 'degraded') return judgeDegradedVersions(rollout, spec, metric, degraded);
+  return degraded && isOnlyStableBroken(rollout, spec, metric) ? judgeBrokenStable(rollout, spec, degraded) : null;
 };

@@ -40,6 +40,8 @@ export const describeStageStart = (rollout: Rollout): string | null => {
 
 const describeEndOfSteps = (rollout: Rollout): string => {
   if (rollout.control.skipsSteps) return 'Skipping the remaining steps';
+  if (rollout.record.steps.some(({ verdict }) => verdict === 'skipped'))
+    return 'The steps were cut short, because the old version is failing';
   const count = rollout.record.steps.filter((step) => hasStepEndedUnanalysed(rollout, step)).length;
   return count === 0
     ? 'All steps passed'

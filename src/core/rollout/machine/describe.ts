@@ -124,7 +124,11 @@ const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: 
   const warnings = after.record.warnings.slice(before.record.warnings.length);
   const podError = describeNewCanaryStartError(before, event, after);
   if (podError !== null) warnings.unshift(podError);
-  return warnings.map((text) => createLogEntry(after, event.now, text, 'warning'));
+  const outageText = after.analysis.concerns?.find(({ kind }) => kind === 'stable-broken')?.text;
+  return warnings.map((text) => ({
+    ...createLogEntry(after, event.now, text, 'warning'),
+    ...(text === outageText && { isUrgent: true }),
+  }));
 };
 
 const isServiceSelectorFallbackWrite = ({ effects }: Rollout, id: number): boolean =>

@@ -32,6 +32,7 @@ import {
 } from '../../analysis/samples.ts';
 import { getDirectScrapeInterval } from '../../analysis/timing.ts';
 import { getMetricCalibration, withMetricVerdicts } from '../../analysis/verdicts.ts';
+import { withBrokenStableConcern } from './broken-stable.ts';
 import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
 import { isAwaitingQueryScope, recordQueryScopes, recordScopePoll } from './query-scope.ts';
 
@@ -90,9 +91,8 @@ export const recordMetricSamples = (
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
   if (!isWithdrawingCanary(rollout)) updatedRollout = expireBaselines(updatedRollout);
   const metrics = withMetricVerdicts(updatedRollout).map((metric) => recordDryRunFailure(updatedRollout, metric, now));
-  return withMeasuredServiceProfile(
-    withSickPodWarnings(withLargeFailureBurstWarnings(updateRollout(updatedRollout, { analysis: { metrics } }))),
-  );
+  updatedRollout = withBrokenStableConcern(updateRollout(updatedRollout, { analysis: { metrics } }));
+  return withMeasuredServiceProfile(withSickPodWarnings(withLargeFailureBurstWarnings(updatedRollout)));
 };
 
 const listComparedMetrics = ({ plan, analysis }: Rollout): readonly MetricState[] =>

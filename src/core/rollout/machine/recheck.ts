@@ -85,16 +85,20 @@ const restartLatestStep = (rollout: Rollout): Rollout => {
   return updateRollout(rollout, { step, record: { steps } });
 };
 
-const describeConfirmedFinding = ({ outcome, doubt, rollbackReason: { text } }: Recheck): string => {
+const describeConfirmedFinding = ({ outcome, doubt, rollbackReason: { text, cause: finding } }: Recheck): string => {
   if (outcome !== 'recovered') return `${text}. A recheck at weight 0 found no other cause`;
+  if (finding === 'breaks-stable') return `${text}. Stable recovered both times that the weight was set to 0`;
   const cause = doubt.signal === 'overload' ? 'probably overloads' : 'fails at full load, or overloads';
   return `${text}. The service recovered both times that the weight was set to 0, so the new version ${cause} a shared dependency`;
 };
 
-const describeDismissedFinding = ({ outcome, rollbackReason }: Recheck): string =>
-  outcome === 'continued'
+const describeDismissedFinding = ({ outcome, doubt, rollbackReason }: Recheck): string => {
+  if (outcome === 'continued' && doubt.signal === 'overload')
+    return `This problem continued at weight 0, so the canary's traffic does not cause it. ${rollbackReason.text}`;
+  return outcome === 'continued'
     ? `The rollout went on, because this problem continued at weight 0. Its likely cause is a client, a change in traffic or an outside incident. ${rollbackReason.text}`
     : `The service recovered at weight 0, and the weight was restored to see whether this problem returns. ${rollbackReason.text}`;
+};
 
 const NO_OPEN_READINGS = { openReadings: [], uncoveredReadings: [], settled: null } as const;
 
@@ -136,7 +140,7 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
 export const restoreWeight = (rollout: Rollout, now: Ms): Rollout => {
   const metrics = rollout.analysis.metrics.map((metric) => ({
     ...resetMetricForNewStep(metric, now),
-    degraded: undefined,
+    degraded: rollout.analysis.rechecks?.at(-1)?.outcome === 'recovered' ? undefined : metric.degraded,
   }));
   const restarted = updateRollout(rollout, { analysis: { metrics } });
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);

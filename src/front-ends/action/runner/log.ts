@@ -53,6 +53,7 @@ export const createActionLog = (print: LinePrinter, redact: (text: string) => st
         openGroup = entry.group;
       }
       for (const line of formatJournalEntryLines(entry)) print(toSafeLogLine(redact(line)));
+      if (entry.isUrgent) printAnnotation('warning', entry.text);
     },
     debug: printDebug,
     warning: (text) => printAnnotation('warning', text),

@@ -4,6 +4,7 @@ import { toStreamCountName } from '../../../../src/core/analysis/counting/servic
 import { assessSymptom } from '../../../../src/core/analysis/experiments/doubt.ts';
 import { askWholeService } from '../../../../src/core/analysis/verdict/whole-service.ts';
 import { MAX_DEGRADED_HOLD_MS } from '../../../../src/core/analysis/windows/rechecks.ts';
+import { EMPTY_SIGNALS } from '../../../../src/preflight/metrics/preset-metrics.ts';
 import { buildRolloutAtFirstWeight, getFirstMetricState } from '../rollout/metric-polls.ts';
 import { COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 
@@ -24,7 +25,9 @@ test.each([
 ])('without a recheck, a metric whose versions were both degraded for %i ms is %s', (at, kind) => {
   const started = buildRolloutAtFirstWeight();
   const committed = { ...started, promotion: { ...started.promotion, committedAt: 0 } };
-  const metric = { ...getFirstMetricState(started), degraded: { index: 0, ratio: 0.2, since: 0, at } };
+  const degraded = { index: 0, ratio: 0.2, since: 0, at, canary: 'degraded' } as const;
+  const metric = { ...getFirstMetricState(started), degraded };
+  const signals = { ...EMPTY_SIGNALS, disabledChecks: [], baselineFailureRatios: [0.01] };
 
-  expect(askWholeService(committed, COUNTED_ERROR_METRIC, metric)?.kind).toBe(kind);
+  expect(askWholeService(committed, { ...COUNTED_ERROR_METRIC, signals }, metric)?.kind).toBe(kind);
 });

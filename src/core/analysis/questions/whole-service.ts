@@ -1,0 +1,100 @@
+// Is the whole service as healthy as stable was before the release? Comparing the versions cannot tell, because a
+// release can harm stable too: it may overload a shared database, or change data that the old version needs.
+
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { Degradation } from '../../../base/model/metric.ts';
+import { addRequestCounts, computeFailureRatio, computeKlDivergence } from '../statistics/evidence.ts';
+
+/** The log-likelihood ratio at which a version counts as worse than its limit. */
+const MIN_LOG_ODDS_DEGRADED = Math.log(20);
+/** The log-likelihood ratio at which the canary counts as free of stable's failures. */
+const MIN_LOG_ODDS_HEALTHY = Math.log(100);
+/** A degradation needs this many failures. The canary shares it with `canary` of them, and has its own with `alone`. */
+const MIN_FAILURES = { service: 5, canary: 2, alone: 3 } as const;
+/** A version has recovered once it has served enough requests for this many failures at the degraded level. */
+const MIN_AVOIDED_FAILURES = 2;
+
+/** The failed or slow requests of both versions, and what stable's history allows. */
+export interface ServiceWindows {
+  /** Stable's share of such requests before the release. */
+  readonly usualRatio: number;
+  /** A version is degraded above this share. */
+  readonly limit: number;
+  /** The number of failures in one burst. */
+  readonly dispersion: number;
+  /** The newest scrapes of each version, over the same period. */
+  readonly stable: RequestCounts;
+  readonly canary: RequestCounts;
+  /** Stable's scrapes, cut by time and by pod. A burst or a sick pod is missing from at least one cut. */
+  readonly stableCuts: readonly RequestCounts[];
+  /** A longer window of the canary, which has few requests at a low weight. It starts no earlier than the degradation. */
+  readonly canarySinceOnset: RequestCounts;
+}
+
+/** What the canary does while stable is degraded, and the highest share of failed or slow requests so far. */
+export type ServiceAnswer = Pick<Degradation, 'canary' | 'ratio'>;
+
+const scoreDistance = (counts: RequestCounts, ratio: number, dispersion: number): number =>
+  (counts.requests * computeKlDivergence(computeFailureRatio(counts), ratio)) / dispersion;
+
+const isClearlyAbove = (counts: RequestCounts, limit: number, dispersion: number): boolean =>
+  computeFailureRatio(counts) > limit && scoreDistance(counts, limit, dispersion) >= MIN_LOG_ODDS_DEGRADED;
+
+/** A version without requests has not recovered. */
+const hasRecovered = (counts: RequestCounts, limit: number, degradedRatio: number): boolean =>
+  computeFailureRatio(counts) <= limit && counts.requests * degradedRatio >= MIN_AVOIDED_FAILURES;
+
+/** Two versions that are about equally bad pool their requests, and so show a degradation sooner than either alone. */
+const areBothDegraded = ({ usualRatio, limit, dispersion, stable, canary }: ServiceWindows): boolean => {
+  const service = addRequestCounts(canary, stable);
+  if (service.failures < MIN_FAILURES.service || canary.failures < MIN_FAILURES.canary) return false;
+  const halfwayToLimit = (usualRatio + limit) / 2;
+  const lowerRatio = Math.min(computeFailureRatio(canary), computeFailureRatio(stable));
+  if (lowerRatio < Math.max(halfwayToLimit, computeFailureRatio(service) / 4)) return false;
+  // At a high weight stable has few requests. One stray failure there must not turn a bad canary into an incident.
+  return isClearlyAbove(service, limit, dispersion) && isClearlyAbove(stable, halfwayToLimit, dispersion);
+};
+
+const isStableBroken = ({ limit, dispersion, stable, stableCuts }: ServiceWindows): boolean =>
+  stable.failures >= MIN_FAILURES.service &&
+  isClearlyAbove(stable, limit, dispersion) &&
+  stableCuts.every((cut) => computeFailureRatio(cut) > limit);
+
+/** A broken stable excuses nothing, so the canary is held to the limit that stable's history sets. */
+const judgeCanary = (windows: ServiceWindows, previous: ServiceAnswer | null): ServiceAnswer['canary'] => {
+  const { usualRatio, limit, dispersion, stable, canary, canarySinceOnset } = windows;
+  if (previous?.canary === 'degraded' && !hasRecovered(canary, usualRatio, previous.ratio)) return 'degraded';
+
+  const isClearlyDegraded = (counts: RequestCounts): boolean =>
+    counts.failures >= MIN_FAILURES.alone && isClearlyAbove(counts, limit, dispersion);
+  const isFailingNow = computeFailureRatio(canary) > limit;
+  if (isFailingNow && [canary, canarySinceOnset].some(isClearlyDegraded)) return 'degraded';
+  if (previous?.canary === 'healthy') return 'healthy';
+
+  const isWithinLimit = computeFailureRatio(canarySinceOnset) <= limit;
+  const isUnlikeStable =
+    isStableBroken(windows) &&
+    scoreDistance(canarySinceOnset, computeFailureRatio(stable), dispersion) >= MIN_LOG_ODDS_HEALTHY;
+  return isWithinLimit && isUnlikeStable ? 'healthy' : 'unknown';
+};
+
+/**
+ * Returns how the service is degraded, or null if stable is as healthy as before the release. `previous` is the last
+ * answer. It stands until requests show otherwise, because stable has none while the canary has all traffic.
+ */
+export const findDegradation = (windows: ServiceWindows, previous: ServiceAnswer | null): ServiceAnswer | null => {
+  const { limit, stable, canary } = windows;
+  const service = addRequestCounts(canary, stable);
+  const earlierRatio = previous?.ratio ?? 0;
+  if (areBothDegraded(windows))
+    return { canary: 'degraded', ratio: Math.max(earlierRatio, computeFailureRatio(service)) };
+
+  const isBroken = isStableBroken(windows);
+  if (!isBroken) {
+    if (previous === null || hasRecovered(stable, limit, earlierRatio)) return null;
+    // A healthy canary with most of the traffic also makes the service look well, while stable is still broken.
+    if (previous.canary === 'degraded' && hasRecovered(service, limit, earlierRatio)) return null;
+  }
+  const ratio = isBroken ? Math.max(earlierRatio, computeFailureRatio(stable)) : earlierRatio;
+  return { canary: judgeCanary(windows, previous), ratio };
+};
