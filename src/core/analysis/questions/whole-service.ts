@@ -37,7 +37,7 @@ export type ServiceAnswer = Pick<Degradation, 'canary' | 'ratio'>;
 const scoreDistance = (counts: RequestCounts, ratio: number, dispersion: number): number =>
   (counts.requests * computeKlDivergence(computeFailureRatio(counts), ratio)) / dispersion;
 
-const isClearlyAbove = (counts: RequestCounts, limit: number, dispersion: number): boolean =>
+export const isClearlyAbove = (counts: RequestCounts, limit: number, dispersion: number): boolean =>
   computeFailureRatio(counts) > limit && scoreDistance(counts, limit, dispersion) >= MIN_LOG_ODDS_DEGRADED;
 
 /** A version without requests has not recovered. */

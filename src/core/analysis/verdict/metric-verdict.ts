@@ -23,6 +23,7 @@ import {
 } from './canary-work.ts';
 import type { Check } from './check.ts';
 import { hasReachedMaxHold } from './check.ts';
+import { hasFailingReference } from './failing-reference.ts';
 import { checkResponsesAtFullLoad } from './full-load-responses.ts';
 import { checkAgainstHistory } from './history-test.ts';
 import { buildMetricInput } from './metric-input.ts';
@@ -112,13 +113,16 @@ export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => 
   };
   const inputs = metrics.flatMap((metric) => {
     const spec = getCountedSpec(metric);
-    return spec?.judge === 'comparison' ? [buildMetricInput(rollout, spec, metric)] : [];
+    const isCompared = spec?.judge === 'comparison' && !hasFailingReference(rollout, spec, metric);
+    return isCompared ? [buildMetricInput(rollout, spec, metric)] : [];
   });
   const comparisons = new Map(analyseMetrics(inputs, context).map((verdict, index) => [inputs[index]?.spec, verdict]));
   return metrics.map((metric) => {
     if (!isMetricInUse(rollout, metric.name))
       return { ...metric, verdict: judgeUnusableMetric(rollout, findSpec(metric), metric) };
     const spec = getCountedSpec(metric);
+    if (spec !== undefined && hasFailingReference(rollout, spec, metric))
+      return { ...metric, verdict: buildVerdict('ignored', 'not compared, because stable fails too many requests') };
     const comparison =
       spec !== undefined && spec.judge !== 'comparison'
         ? analyseRecognisedQuery(rollout, spec, spec.gate, metric, context)

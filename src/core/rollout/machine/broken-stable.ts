@@ -8,7 +8,7 @@ import { describeJobsBeforeCanary } from '../../../base/model/whole-release.ts';
 import { formatRatio } from '../../../base/util/format.ts';
 import { findUsualRatio, isOnlyStableBroken } from '../../analysis/verdicts.ts';
 import { withConcern } from './concerns.ts';
-import { hasSuspectMetric, isStepClockStopped, listMetricsThatCanFailRollout, wasCanaryAnalysed } from './step-gate.ts';
+import { hasSuspectMetric, isStepClockStopped, listMetricsThatCanFailRollout } from './step-gate.ts';
 
 /** If stable fails a smaller share of its requests, the steps protect more users than they harm. */
 const MIN_OUTAGE_RATIO = 0.05;
@@ -36,14 +36,27 @@ export const withBrokenStableConcern = (rollout: Rollout): Rollout => {
   return rollout;
 };
 
-/**
- * True if the step need not wait out its interval, because stable also fails without the canary, and the canary has
- * been analysed. Approvals, checks and `until` still apply, and so does the analysis at full load.
- */
-export const isOutageCuttingStepShort = (rollout: Rollout): boolean => {
-  const degradations = listErrorMetrics(rollout).flatMap(([, { degraded }]) => degraded ?? []);
-  const hasOutage = degradations.some(
-    ({ canary, wasRechecked, ratio }) => canary === 'healthy' && wasRechecked && ratio >= MIN_OUTAGE_RATIO,
+/** True while the canary is healthy, and stable fails many requests with or without it. */
+const isStableInOutage = (rollout: Rollout): boolean =>
+  listErrorMetrics(rollout).some(
+    ([, { degraded }]) =>
+      degraded?.canary === 'healthy' && degraded.wasRechecked === true && degraded.ratio >= MIN_OUTAGE_RATIO,
   );
-  return hasOutage && wasCanaryAnalysed(rollout) && !hasSuspectMetric(rollout) && !isStepClockStopped(rollout);
+
+/**
+ * True if stable's outage lets the weight rise at once. A higher weight harms fewer users, and gives evidence about the
+ * canary sooner. The last step is still analysed, and so is one at which an approval or `until` stops the rollout.
+ */
+export const shouldSkipStep = (rollout: Rollout): boolean => {
+  const { plan, step, control } = rollout;
+  if (!isStableInOutage(rollout) || hasSuspectMetric(rollout) || isStepClockStopped(rollout)) return false;
+  const isLastStep = step === plan.steps.length - 1;
+  const { needsApproval = false, configuredWeight = 0 } = plan.steps[step] ?? {};
+  const { until } = plan.policy;
+  const pausesHere = until?.kind === 'weight' && !control.isUntilReached && configuredWeight >= until.weight;
+  return !isLastStep && !needsApproval && !pausesHere;
 };
+
+/** True if stable's outage has used up the step's time. Two scrape intervals hold a whole scrape at its weight. */
+export const isIntervalCutShort = (rollout: Rollout): boolean =>
+  isStableInOutage(rollout) && rollout.stage.heldMs >= 2 * rollout.plan.timings.counterIntervalMs;

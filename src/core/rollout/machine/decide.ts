@@ -10,7 +10,7 @@ import { updateRollout, withWarnings } from '../../../base/model/update-rollout.
 import { describeOutOfService } from '../../../base/model/whole-release.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { findWhyNotAnalysed } from './analysed.ts';
-import { isOutageCuttingStepShort } from './broken-stable.ts';
+import { shouldSkipStep } from './broken-stable.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
 import { withConcern, withNewConcerns } from './concerns.ts';
@@ -368,7 +368,7 @@ const finishStep = (rollout: Rollout, now: Ms): Rollout => {
     return requestApproval(rollout, now);
   const until = findReachedUntilGate(rollout);
   if (until !== null) return pauseAtUntilGate(rollout, until, now);
-  const passedRollout = updateStepRecord(rollout, now, isOutageCuttingStepShort(rollout) ? 'skipped' : 'passed');
+  const passedRollout = updateStepRecord(rollout, now, shouldSkipStep(rollout) ? 'skipped' : 'passed');
   const nextStep = passedRollout.step + 1;
   if (nextStep >= passedRollout.plan.steps.length) return enterPhaseAfterSteps(passedRollout, now);
   return enterPhase({ ...passedRollout, step: nextStep }, 'progressing', now);

@@ -4,7 +4,7 @@ import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
 import { doesCanaryGetAllTraffic, isSplitByRouter } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { isScaledByPods } from '../../../analysis/samples.ts';
-import { isOutageCuttingStepShort } from '../broken-stable.ts';
+import { isIntervalCutShort, shouldSkipStep } from '../broken-stable.ts';
 import { describeWaitForProblemToReturn } from '../first-scrape.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
@@ -109,8 +109,9 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
     if (loadWait !== null) return loadWait;
     return wasCanaryAnalysed(rollout) || isZeroWeightStep(rollout) ? null : 'the first canary analysis';
   }
-  if (isOutageCuttingStepShort(rollout)) return describePendingWorkflowCheck(rollout);
-  if (rollout.stage.heldMs < getCurrentPlannedStep(rollout).intervalMs) return 'the step interval';
+  if (shouldSkipStep(rollout)) return describePendingWorkflowCheck(rollout);
+  const isIntervalOver = rollout.stage.heldMs >= getCurrentPlannedStep(rollout).intervalMs;
+  if (!isIntervalOver && !isIntervalCutShort(rollout)) return 'the step interval';
   const why =
     listReasonsStepMustWait(rollout)[0]?.why ??
     describeWaitForProblemToReturn(rollout, now) ??
