@@ -9,6 +9,8 @@ import { addRequestCounts, computeFailureRatio, computeKlDivergence } from '../s
 const MIN_LOG_ODDS_DEGRADED = Math.log(20);
 /** The log-likelihood ratio at which the canary counts as free of stable's failures. */
 const MIN_LOG_ODDS_HEALTHY = Math.log(100);
+/** Beside a stable that fails every request, a single success would otherwise prove the canary healthy. */
+const MAX_COMPARED_RATIO = 0.5;
 /** A degradation needs this many failures. The canary shares it with `canary` of them, and has its own with `alone`. */
 const MIN_FAILURES = { service: 5, canary: 2, alone: 3 } as const;
 /** A version has recovered once it has served enough requests for this many failures at the degraded level. */
@@ -27,7 +29,7 @@ export interface ServiceWindows {
   readonly canary: RequestCounts;
   /** Stable's scrapes, cut by time and by pod. A burst or a sick pod is missing from at least one cut. */
   readonly stableCuts: readonly RequestCounts[];
-  /** A longer window of the canary, which has few requests at a low weight. It starts no earlier than the degradation. */
+  /** The canary's scrapes that began after the degradation did. Earlier ones would look healthy in any incident. */
   readonly canarySinceOnset: RequestCounts;
 }
 
@@ -72,9 +74,9 @@ const judgeCanary = (windows: ServiceWindows, previous: ServiceAnswer | null): S
   if (previous?.canary === 'healthy') return 'healthy';
 
   const isWithinLimit = computeFailureRatio(canarySinceOnset) <= limit;
+  const stableRatio = Math.min(MAX_COMPARED_RATIO, computeFailureRatio(stable));
   const isUnlikeStable =
-    isStableBroken(windows) &&
-    scoreDistance(canarySinceOnset, computeFailureRatio(stable), dispersion) >= MIN_LOG_ODDS_HEALTHY;
+    isStableBroken(windows) && scoreDistance(canarySinceOnset, stableRatio, dispersion) >= MIN_LOG_ODDS_HEALTHY;
   return isWithinLimit && isUnlikeStable ? 'healthy' : 'unknown';
 };
 

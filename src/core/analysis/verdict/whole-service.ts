@@ -37,6 +37,8 @@ const DEGRADATION_LIMITS = { times: 3, failed: 0.01, slow: 0.1 } as const;
 /** Latency bounds below this are ignored, because such a short delay does not harm users. The user's `bound` is exempt. */
 const MIN_HARMFUL_LATENCY_MS = 100;
 const MIN_WINDOW_MS: Ms = 30_000;
+/** One scrape straddles the recheck's end, two show stable's failures, and one shows the canary without them. */
+const SCRAPES_TO_SEE_RETURN = 4;
 /** Failures that followed a migration and outlasted a recheck will hardly end by themselves. */
 const MAX_HOLD_AFTER_MIGRATION_MS: Ms = 60_000;
 
@@ -95,8 +97,10 @@ const buildWindows = (
     (metric.recentScrapes?.readings[version] ?? []).filter(
       ({ pod, from, to }) => to > start && from >= getLastRecheckEnd(rollout) && pod !== metric.sickPod?.name,
     );
-  const onset = metric.degraded?.since ?? at;
   const cutMs = Math.max(MIN_WINDOW_MS / 2, counterIntervalMs);
+  // A broken stable is noticed once it has failed in two cuts, so it had begun to fail a cut earlier.
+  const onset = (metric.degraded?.since ?? at) - cutMs;
+  const canarySinceOnset = listScrapesAfter('canary', onset).filter(({ from }) => from >= onset);
   return {
     usualRatio,
     limit,
@@ -104,7 +108,7 @@ const buildWindows = (
     stable: sumScrapedCounts(listScrapesAfter('stable', at - windowMs), index),
     canary: sumScrapedCounts(listScrapesAfter('canary', at - windowMs), index),
     stableCuts: cutStableScrapes(listScrapesAfter('stable', 0), index, at, cutMs),
-    canarySinceOnset: sumScrapedCounts(listScrapesAfter('canary', onset - windowMs), index),
+    canarySinceOnset: sumScrapedCounts(canarySinceOnset, index),
   };
 };
 
@@ -233,9 +237,24 @@ const judgeDegradedVersions = (
   return buildFailure('overload', `${state}. ${outcome}`);
 };
 
+/** With rare scrapes, a step could end before they show that stable's failures have returned with the canary. */
+const awaitReturnOfFailures = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
+  const recheck = rollout.analysis.rechecks?.at(-1);
+  if (recheck?.outcome !== 'recovered' || recheck.rollbackReason.cause !== 'breaks-stable') return null;
+  if (recheck.rollbackReason.metric !== metric.name || recheck.restoredAt === null) return null;
+  const scrapedMs = getNewestScrapeTime(metric) - recheck.restoredAt;
+  const neededMs = Math.min(MAX_OVERLOAD_RETURN_MS, SCRAPES_TO_SEE_RETURN * rollout.plan.timings.counterIntervalMs);
+  return scrapedMs < neededMs ? buildVerdict('pending', "waiting to see whether stable's failures return") : null;
+};
+
 /** Returns the verdict on the canary of a degraded service, or null if it adds nothing to the comparison. */
 export const askWholeService: Check = (rollout, spec, metric) => {
   const { degraded } = metric;
-  if (degraded?.canary === 'degraded') return judgeDegradedVersions(rollout, spec, metric, degraded);
-  return degraded && isOnlyStableBroken(rollout, spec, metric) ? judgeBrokenStable(rollout, spec, degraded) : null;
+  if (degraded === undefined) return awaitReturnOfFailures(rollout, metric);
+  // A metric that has not been polled since a recheck does not know its outcome yet.
+  if (degraded.at <= (rollout.analysis.rechecks?.at(-1)?.startedAt ?? -1)) return null;
+  if (degraded.canary === 'degraded') return judgeDegradedVersions(rollout, spec, metric, degraded);
+  return isOnlyStableBroken(rollout, spec, metric)
+    ? judgeBrokenStable(rollout, spec, degraded)
+    : awaitReturnOfFailures(rollout, metric);
 };
