@@ -89,8 +89,9 @@ describe('a migration that breaks only the old version', () => {
   });
 
   test('still waits for an approval, and the advice after its timeout names the Job', async () => {
-    const steps = '[{weight: 10}, {weight: 50, approval: true}, {weight: 80}]';
-    const inputs = { weights: '', steps, 'approval-timeout': '2m' };
+    const steps =
+      '[{weight: 10, interval: 1m}, {weight: 50, interval: 1m, approval: true}, {weight: 80, interval: 1m}]';
+    const inputs = { weights: '', interval: '', steps, 'approval-timeout': '2m' };
     const outcome = await releaseAfterMigration(failShares(0.4, 0), { inputs });
 
     expect(parseResultWithLastWeight(outcome)).toMatchObject({ reasonCode: 'approval-timeout', weight: 50 });
