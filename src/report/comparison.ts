@@ -26,7 +26,14 @@ import type { Rollout, StepMetric } from '../base/model/rollout.ts';
 import { isClientError } from '../base/promql/statuses.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
-import { formatLatencyQuantile, formatMeanLatency, wereProbesDisproved } from '../core/analysis/figures.ts';
+import {
+  computeMeanLatency,
+  formatLatencyQuantile,
+  formatMeanLatency,
+  getUserLatencyCounts,
+  RELEVANT_SLOWDOWN,
+  wereProbesDisproved,
+} from '../core/analysis/figures.ts';
 import { measureLoadLatency, sumLoadCounts } from '../core/analysis/load.ts';
 import { wereCallsCancelled } from './client-errors.ts';
 import { truncateWithEllipsis } from './escape.ts';
@@ -186,6 +193,25 @@ const buildSlowShareRows = (
     : [{ title: `${title} > ${formatMetricValue(bound, unit)}`, ...figures }];
 };
 
+/**
+ * Chooses the figure that shows why a latency metric failed. A p99 may be the same for both versions, because it is
+ * estimated from buckets and the analysis does not compare it. Returns null to keep the usual figure.
+ */
+const findDecidingLatencyFigure = (rollout: Rollout, state: MetricState): 'mean' | 'slow-share' | null => {
+  const { reason } = rollout;
+  const lastStep = listStepMetrics(rollout, state.name).at(-1);
+  if (reason?.code !== 'metric-failed' || reason.metric !== state.name || reason.cause !== undefined) return null;
+  if (lastStep?.latency?.statistic !== 'p99') return null;
+  const counts = getUserLatencyCounts(state);
+  const isMeanHigher =
+    counts !== undefined &&
+    computeMeanLatency(counts.canary) >= RELEVANT_SLOWDOWN.factor * computeMeanLatency(counts.stable);
+  const { mean } = lastStep.latency;
+  if (mean?.canary !== mean?.stable && isMeanHigher) return 'mean';
+  if ((lastStep.canary ?? 0) > (lastStep.stable ?? 0)) return 'slow-share';
+  return mean?.canary === mean?.stable ? null : 'mean';
+};
+
 const buildLatencyColumn = (
   rollout: Rollout,
   spec: PlannedLatency,
@@ -193,9 +219,9 @@ const buildLatencyColumn = (
   fromSteps: MetricColumn,
 ): MetricColumn => {
   const { period: _period, ...column } = fromSteps;
-  const counts = getReportedRouteCounts(state);
   if (spec.judge !== 'comparison') {
     const { gate } = spec;
+    const counts = getReportedRouteCounts(state);
     if (counts === undefined) return fromSteps;
     return {
       ...column,
@@ -205,16 +231,19 @@ const buildLatencyColumn = (
   const latest = listStepMetrics(rollout, spec.name).findLast(
     ({ latency }) => latency?.canary ?? latency?.stable,
   )?.latency;
+  const decidingFigure = findDecidingLatencyFigure(rollout, state);
   // The steps have no latency if the histogram's unit is unknown.
-  if (latest === undefined) {
+  if (latest === undefined || decidingFigure === 'slow-share') {
     const [slowShare] = buildSlowShareRows(rollout, spec, state);
     return slowShare === undefined ? fromSteps : { ...column, ...slowShare };
   }
-  const isMean = latest.statistic === 'mean';
+  const isMean = latest.statistic === 'mean' || decidingFigure === 'mean';
   const title = `${column.title}${isMean ? ', mean' : ' p99'}`;
-  const formatStep = ({ latency }: StepMetric): VersionFigures =>
-    formatVersions((version) => (latency?.statistic === latest.statistic ? latency[version] : null));
-  if (counts === undefined) return { ...fromSteps, ...latest, title, formatStep };
+  const selectFigures = (latency: StepMetric['latency']): VersionFigures =>
+    formatVersions((version) => (decidingFigure === 'mean' ? latency?.mean : latency)?.[version] ?? null);
+  const formatStep = ({ latency }: StepMetric): VersionFigures => selectFigures(latency);
+  const counts = getUserLatencyCounts(state);
+  if (counts === undefined) return { ...fromSteps, ...selectFigures(latest), title, formatStep };
   const figures = formatVersions((version) =>
     isMean ? formatMeanLatency(spec, counts[version]) : formatLatencyQuantile(spec, counts[version], 0.99),
   );
@@ -258,7 +287,7 @@ export const buildLatencyRows = (
   spec: PlannedLatency,
   metric: MetricState,
 ): readonly ComparisonRow[] => {
-  const counts = getReportedRouteCounts(metric);
+  const counts = getUserLatencyCounts(metric);
   if (counts === undefined || spec.judge !== 'comparison') return [];
   const title = getMetricTitle(plan.metrics, spec.name);
   const buildQuantileRow = (percentile: number): readonly ComparisonRow[] =>

@@ -18,6 +18,7 @@ import { getReachedStepWeight } from '../base/model/trickle.ts';
 import { getWorkNoun, isWorker } from '../base/model/worker.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import { formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
+import { withoutEvidenceScore } from '../core/analysis/figures.ts';
 import { getMetricCalibration } from '../core/analysis/verdicts.ts';
 import { formatJournalEntryLines } from './console.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
@@ -61,7 +62,7 @@ export const buildWarningsSection = (warnings: readonly string[]): ReportSection
   const blocks: string[] = [];
   for (const warning of warnings.slice(0, MAX_WARNINGS_SHOWN)) {
     const [text = '', ...snippet] = warning.trim().split('\n');
-    blocks.push(`⚠️ ${toMarkdown(inlineMessage(text))}`);
+    blocks.push(`⚠️ ${toMarkdown(inlineMessage(withoutEvidenceScore(text)))}`);
     if (snippet.length > 0) blocks.push(renderSnippet(snippet.join('\n')));
   }
   if (warnings.length > MAX_WARNINGS_SHOWN) blocks.push(`and ${warnings.length - MAX_WARNINGS_SHOWN} more warnings`);

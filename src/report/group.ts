@@ -7,6 +7,7 @@ import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatRate, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
+import { withoutEvidenceScore } from '../core/analysis/figures.ts';
 import { findWhyNotAnalysed } from '../core/rollout/status.ts';
 import { buildChartSection } from './chart/section.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
@@ -57,7 +58,7 @@ const describeEndedMember = (member: Rollout, verb: string, members: readonly Ro
   const isOnlyCause = members.every((other) => other === member || other.reason?.deployment !== undefined);
   return isOnlyCause && members.every(({ phase }) => phase === 'rolled-back')
     ? status
-    : inlineText`${status}: ${inlineMessage(reason?.text ?? '', MAX_MESSAGE_LENGTH)}`;
+    : inlineText`${status}: ${inlineMessage(withoutEvidenceScore(reason?.text ?? ''), MAX_MESSAGE_LENGTH)}`;
 };
 
 const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): InlineText => {
@@ -71,7 +72,7 @@ const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): Inl
   if (member.control.paused !== null) return inlineText`🟠 ${weight}, paused`;
   const wait = findMostUrgentWait(control.waits);
   if (wait === null) return inlineText`🟡 ${weight}`;
-  return inlineText`🟠 ${weight}, ${'why' in wait ? inlineMessage(wait.why) : 'waiting for approval'}`;
+  return inlineText`🟠 ${weight}, ${'why' in wait ? inlineMessage(withoutEvidenceScore(wait.why)) : 'waiting for approval'}`;
 };
 
 /** Builds the table with one row for each Deployment. Returns null for a release of one. */

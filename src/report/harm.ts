@@ -1,9 +1,11 @@
 // Counts the user requests that failed on the canary.
 
 import { REQUESTS_KEY } from '../base/model/count-keys.ts';
+import { formatLoadMetricName } from '../base/model/load.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { areCountsComplete } from '../base/model/metric.ts';
+import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
 import { countsOnlySomeRequests, isMetricInUse } from '../base/model/query-value.ts';
 import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
@@ -12,11 +14,18 @@ import { hasStickySessions } from '../base/model/sticky.ts';
 import { getStepWeightVerifiedAt, isStepInTrickle } from '../base/model/trickle.ts';
 import { isWorker } from '../base/model/worker.ts';
 import { getHttpStatusClass, isAbandonedStatus, isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
-import { formatCount } from '../base/util/format.ts';
+import { formatCount, formatNumber } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { countExpectedRequests, hasUncountedCanaryGap, wereProbesDisproved } from '../core/analysis/figures.ts';
+import {
+  computeMeanLatency,
+  countExpectedRequests,
+  getMsPerHistogramUnit,
+  getUserLatencyCounts,
+  hasUncountedCanaryGap,
+  wereProbesDisproved,
+} from '../core/analysis/figures.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
-import { findMetric } from './subject.ts';
+import { findMetric, measuresLatency } from './subject.ts';
 
 /** A total is shown as exact if no more than this share of it is in doubt. */
 const NEGLIGIBLE_SHARE = 0.01;
@@ -108,7 +117,9 @@ const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
 
 /** A dead pod counts nothing, and a router may not attribute its own 503s to a Service without endpoints. */
 const mayCanaryHaveLostPods = ({ reason, analysis }: Rollout): boolean =>
-  reason?.code === 'canary-not-ready' || (analysis.pods?.canary.restarts ?? 0) > 0;
+  reason?.code === 'canary-not-ready' ||
+  reason?.metric === PODS_METRIC_NAME ||
+  (analysis.pods?.canary.restarts ?? 0) > 0;
 
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   countsOnlySomeRequests(findMetric(rollout, metric.name).spec) ||
@@ -210,19 +221,50 @@ export const buildHarmOutput = (rollout: Rollout | null): ResultHarm => {
 const mayCountFailedProbes = ({ plan }: Rollout): boolean =>
   plan.metrics.some((spec) => spec.kind === 'counted' && (spec.signals?.probes.length ?? 0) > 0);
 
+/** True if the rollback's cause leaves work unfinished, which no counter of responses shows. */
+const mayCanaryHang = ({ reason }: Rollout): boolean =>
+  reason?.cause === 'unanswered' || reason?.cause === 'no-users' || reason?.cause === 'not-scraped';
+
+const wasCanaryTooSlow = (rollout: Rollout): boolean => {
+  const { reason } = rollout;
+  if (reason?.code !== 'metric-failed' || mayCanaryHang(rollout)) return false;
+  const { spec } = findMetric(rollout, reason.metric);
+  return spec === undefined ? reason.metric === formatLoadMetricName('latency') : measuresLatency(spec);
+};
+
+/** Returns how much longer the canary's requests took on average, or null if that is unknown or not longer. */
+const findAddedLatencyMs = (rollout: Rollout): Ms | null => {
+  const { spec, state } = findMetric(rollout, rollout.reason?.metric);
+  const counts = state && getUserLatencyCounts(state);
+  if (spec?.kind !== 'latency' || counts === undefined || rollout.reason?.cause === 'overload') return null;
+  const addedMs =
+    (computeMeanLatency(counts.canary) - computeMeanLatency(counts.stable)) * (getMsPerHistogramUnit(spec) ?? 0);
+  return addedMs >= 1 ? Number(addedMs.toPrecision(2)) : null;
+};
+
+const describeSlowdownImpact = (rollout: Rollout, harm: CanaryHarm): InlineText => {
+  const noun = isWorker(rollout.plan) ? 'job' : 'user request';
+  const count = `${harm.isLowerBound ? 'At least ' : ''}${formatCount(harm.requests)} ${noun}${harm.requests === 1 ? '' : 's'}`;
+  const addedMs = findAddedLatencyMs(rollout);
+  const delay = addedMs === null ? '' : `, and took ${formatNumber(addedMs, 'ms')} longer on average`;
+  const failures = harm.failures ? ` ${formatCount(harm.failures)} of them failed.` : '';
+  return inlineText`${boldText(inlineText`${count} went to the slow canary`)}${delay}.${failures}`;
+};
+
 const describeImpactOnJobs = (rollout: Rollout): InlineText | null => {
   if (rollout.traffic.firstTrafficAt === null) return null;
   const harm = countCanaryRequestsAndFailures(rollout);
+  if (harm !== null && harm.requests > 0 && wasCanaryTooSlow(rollout)) return describeSlowdownImpact(rollout, harm);
   if (harm?.failures == null) return inlineText`The number of failed jobs is unknown, because no metric counts them.`;
   if (harm.requests === 0) return inlineText`The metrics show no finished job of the canary.`;
-  const counts = `${formatCount(harm.failures)} of ${harm.isLowerBound ? 'at least ' : ''}${formatCount(harm.requests)}`;
+  const requests = formatCount(harm.requests);
+  const stuckNote = mayCanaryHang(rollout) ? ' Jobs that it took and did not finish are not counted.' : '';
+  if (harm.failures === 0 && mayCanaryHang(rollout))
+    return inlineText`${boldText(inlineText`The canary finished only ${requests} jobs.`)}${stuckNote}`;
   // The logs may have found failures that the counter misses, so a 0 is only what the metrics count.
-  const failed =
-    harm.failures === 0
-      ? inlineText`The metrics count no failure in ${formatCount(harm.requests)} finished jobs`
-      : boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${counts} finished jobs failed`);
-  const mayBeStuck = rollout.reason?.cause === 'unanswered' || rollout.reason?.cause === 'no-users';
-  return inlineText`${failed} on the canary.${mayBeStuck ? ' Jobs that it took and did not finish are not counted.' : ''}`;
+  if (harm.failures === 0) return inlineText`The metrics count no failure in ${requests} finished jobs on the canary.`;
+  const counts = `${formatCount(harm.failures)} of ${harm.isLowerBound ? 'at least ' : ''}${requests}`;
+  return inlineText`${boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${counts} finished jobs failed`)} on the canary.${stuckNote}`;
 };
 
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
@@ -232,7 +274,9 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   if (impact !== null && harm?.hasPossibleProbes && !rollout.reason?.isServiceIdle)
     impact = inlineText`${impact} Including possible health probes, the canary's request count is ${formatCount(harm.reportedRequests)}.`;
   if (impact !== null && harm !== null && mayCanaryHaveLostPods(rollout))
-    impact = inlineText`${impact} Requests that reached no ready pod may be missing from the metrics.`;
+    impact = inlineText`${impact} Requests that timed out or reached no ready pod may be missing.`;
+  if (impact !== null && rollout.reason?.cause === 'overload')
+    impact = inlineText`${impact} Stable's users were affected too, and are not included.`;
   const hasControlFailedUsers = rollout.analysis.rechecks?.some(
     ({ control }) => control?.problem !== undefined && control.servedSince !== undefined,
   );
@@ -249,7 +293,7 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
     return inlineText`No user request to the canary was counted.`;
   const [failures, requests] = [formatCount(harm.failures ?? 0), formatCount(harm.requests)];
   const sent = harm.isLowerBound ? `at least ${requests}` : requests;
-  const served = `It served ${requests} others${harm.failures === null ? '' : `, of which ${failures} failed`}.`;
+  const served = `It served ${requests} others${harm.failures ? `, of which ${failures} failed` : ''}.`;
   if (harm.unansweredRequests !== null) {
     const count = `${formatCount(harm.unansweredRequests)} user requests`;
     // A sticky client that gets no response gets no cookie either, so the weight says little about its requests.
@@ -261,6 +305,7 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
   }
   if (rollout.reason?.cause === 'unanswered' && !wereHangsCounted(rollout))
     return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. ${served}`;
+  if (harm.requests > 0 && wasCanaryTooSlow(rollout)) return describeSlowdownImpact(rollout, harm);
   if (harm.failures === null)
     return inlineText`${boldText(inlineText`The canary served ${sent} user ${harm.requests === 1 ? 'request' : 'requests'}.`)} No metric counts how many failed.`;
   if (harm.requests === 0 && harm.reportedRequests > 0)
@@ -271,8 +316,8 @@ const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
     );
   if (harm.mayLackFailures && harm.requests === 0)
     return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}, because none of the canary's requests was counted.`;
-  if (harm.failures === 0 && mayCanaryHaveLostPods(rollout))
-    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} None of the ${requests} counted user requests failed.`;
+  if (harm.failures === 0 && (mayCanaryHaveLostPods(rollout) || mayCanaryHang(rollout)))
+    return inlineText`${boldText(inlineText`The number of failed user requests is unknown.`)} The metrics count only the ${requests} that the canary answered.`;
   if (harm.mayLackFailures && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))

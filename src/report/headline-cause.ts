@@ -7,6 +7,7 @@ import type { Rollout } from '../base/model/rollout.ts';
 import type { PresetFailureCause } from '../base/model/signals.ts';
 import { isWorker } from '../base/model/worker.ts';
 import type { Ms } from '../base/util/units.ts';
+import { withoutEvidenceScore } from '../core/analysis/figures.ts';
 import { wereCallsCancelled } from './client-errors.ts';
 import { describeThresholdFailure } from './gates.ts';
 import { type InlineText, inlineCode, inlineText, linkWorkflowRuns, toHeadlineClause } from './inline.ts';
@@ -27,7 +28,7 @@ export const formatReasonSuffix = (rollout: Rollout, now: Ms): InlineText => {
   if (reason.code === 'metric-failed' && reason.metric !== null)
     return inlineText`: ${describeFailedMetric(rollout, reason.metric, reason.cause)}`;
   const images = plan.target.images.map(({ image }) => image);
-  return inlineText`: ${toHeadlineClause(reason.text, now, images)}`;
+  return inlineText`: ${toHeadlineClause(withoutEvidenceScore(reason.text), now, images)}`;
 };
 
 /** Follows the word "aborted", which the reason of an `abort` would repeat. */

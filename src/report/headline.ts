@@ -3,6 +3,7 @@ import { listMembers } from '../base/model/group.ts';
 import { hasLogsPreset } from '../base/model/logs.ts';
 import { findLostAccess } from '../base/model/lost-access.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
+import { hasOpenFinding } from '../base/model/open-finding.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
@@ -184,6 +185,7 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
 
 /** Describes the canary's health for the headline. It is never called healthy before there is data to support that. */
 const describeCanaryHealth = (rollout: Rollout): string => {
+  if (hasOpenFinding(rollout)) return 'watching whether a finding returns';
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
   if (rollout.checks.load?.answeredAt != null && metrics.every(isMetricUnanalysed)) return 'healthy under load so far';
   if (rollout.plan.metrics.length === 0 && !hasLogsPreset(rollout.plan.analysis)) return 'its pods are ready';

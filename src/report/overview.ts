@@ -8,6 +8,7 @@ import type { Rollout, Wait } from '../base/model/rollout.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
 import { formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
+import { withoutEvidenceScore } from '../core/analysis/figures.ts';
 import { findWaitDeadline, formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { describeControllerStatus } from './controllers/describe.ts';
 import { buildWarningsSection } from './details.ts';
@@ -311,7 +312,7 @@ const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
     case 'no-data':
       return inlineText`held: no data for ${formatMetricName(rollout.plan, wait.metric)}`;
     case 'evidence':
-      return inlineText`held: ${inlineMessage(wait.why)}`;
+      return inlineText`held: ${inlineMessage(withoutEvidenceScore(wait.why))}`;
     case undefined:
       return inlineText`progressing`;
   }
@@ -338,7 +339,7 @@ const formatDeadlineSuffix = (rollout: Rollout, now: Ms): string => {
 };
 
 const formatReasonSuffix = ({ reason }: Rollout): InlineText =>
-  reason === null ? inlineText`` : inlineText`: ${inlineMessage(withoutFullStop(reason.text))}`;
+  reason === null ? inlineText`` : inlineText`: ${inlineMessage(withoutEvidenceScore(withoutFullStop(reason.text)))}`;
 
 const formatWeightCell = (rollout: Rollout | null): InlineText => {
   if (rollout === null) return EMPTY_INLINE_TEXT;

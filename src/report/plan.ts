@@ -39,7 +39,7 @@ import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
 import { describePlannedSources } from './sources.ts';
-import { formatMetricName, formatStepSuffix, listRouteDisplayNames } from './subject.ts';
+import { formatEffectiveWeight, formatMetricName, formatStepSuffix, listRouteDisplayNames } from './subject.ts';
 import { formatOldAndNewVersion, hasNewImage } from './versions.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { describePlannedCheckWorkflows } from './workflows.ts';
@@ -405,12 +405,8 @@ const renderPlannedStepsTable = (plan: Plan): string => {
   return renderMarkdownTable(columns, plan.steps);
 };
 
-/** Shows both weights if the router cannot express the configured one, such as `5% (as 25%)`. */
-const formatPlannedWeight = (step: PlannedStep): string => {
-  if (step.configuredWeight !== step.weight)
-    return `${formatWeight(step.configuredWeight)} (as ${formatWeight(step.weight)})`;
-  return `${formatWeight(step.weight)}${formatStepSuffix(step)}`;
-};
+const formatPlannedWeight = (step: PlannedStep): string =>
+  `${formatEffectiveWeight(step.weight, step.configuredWeight)}${formatStepSuffix(step)}`;
 
 const renderPlannedChangesTable = (details: PlanDetails): string =>
   markdownTable(

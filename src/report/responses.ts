@@ -25,7 +25,7 @@ import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isWorker } from '../base/model/worker.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
-import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
+import { formatCount, formatNumber, formatRate, formatRatio, quoteRouteLabel } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
 import {
   computeAddedLatency,
@@ -159,7 +159,11 @@ export const describeAffectedRoutes = (rollout: Rollout): InlineText | null => {
       ? describeSlowestRoutes(counts, getMsPerHistogramUnit(shown.spec) ?? 0)
       : describeWorstRoutes(counts, countBadResponses, 0.5);
   // The verdict may name the route already, with its counts at that moment.
-  if (shown === own && (reason.cause === 'per-route' || verdict.namesRoute) && routes.length <= 1) return null;
+  const isSlowRouteNamed = listRouteLatencies(counts, 1).some(({ route }) =>
+    reason.text.includes(quoteRouteLabel(route)),
+  );
+  const isRouteNamed = reason.cause === 'per-route' || verdict.namesRoute || isSlowRouteNamed;
+  if (shown === own && isRouteNamed && routes.length <= 1) return null;
   return routes.length === 0 ? inlineText`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
 };
 

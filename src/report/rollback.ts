@@ -4,7 +4,8 @@
 import { withoutFullStop } from '../base/findings/sentence.ts';
 import { withMetricTitle } from '../base/model/metric-label.ts';
 import type { Rollout } from '../base/model/rollout.ts';
-import { formatTime } from '../base/util/format.ts';
+import { formatCount, formatTime } from '../base/util/format.ts';
+import { withoutEvidenceScore } from '../core/analysis/figures.ts';
 import { getFailedCanaryExpiry } from '../core/rollout/status.ts';
 import { describeUserImpact } from './harm.ts';
 import {
@@ -21,6 +22,7 @@ import { explainStableOutage } from './outage.ts';
 import { describeAffectedRoutes } from './responses.ts';
 import { getNextStepAfterRollback, ROLLBACK_DOCS_PAGE } from './rollback-advice.ts';
 import {
+  findMetric,
   findStepMetric,
   getLatestStepRecord,
   isTrafficConfirmedOnStable,
@@ -38,7 +40,35 @@ export const explainMetricFailure = (rollout: Rollout): InlineText | null => {
   const metric = findStepMetric(getLatestStepRecord(rollout), reason.metric);
   const isStepVerdict = metric?.verdict === 'failed' && phase !== 'halted';
   const text = isStepVerdict ? withMetricTitle(plan.metrics, metric.name, metric.explanation) : reason.text;
-  return inlineText`${inlineMessage(withoutFullStop(text), MAX_MESSAGE_LENGTH)}.`;
+  return inlineText`${inlineMessage(withoutEvidenceScore(withoutFullStop(text)), MAX_MESSAGE_LENGTH)}.`;
+};
+
+/** Fewer requests may be probes that the analysis has not recognised. */
+const MIN_LATE_REQUESTS = 5;
+
+/**
+ * Counts the requests that the canary finished in whole scrapes after the router had confirmed a rollback's weight of
+ * 0. Returns 0 if they are too few to doubt the router.
+ */
+const countRequestsAfterRollback = (rollout: Rollout): number => {
+  const counts = rollout.analysis.metrics
+    .filter(({ name }) => findMetric(rollout, name).spec?.work === 'requests')
+    .map(({ share }) => Math.round(share.canary));
+  const requests = Math.max(0, ...counts);
+  return requests >= MIN_LATE_REQUESTS ? requests : 0;
+};
+
+/** Replaces the time of the traffic's return if the canary's counters contradict it. */
+const describeLateRequests = (rollout: Rollout): InlineText | null => {
+  const { plan, phase } = rollout;
+  // After a selector switch, open connections are expected to stay. An external controller sets its own weights.
+  if (plan.target.selectors !== undefined || plan.controller !== undefined) return null;
+  const requests = isTrafficConfirmedOnStable(rollout) ? countRequestsAfterRollback(rollout) : 0;
+  if (requests === 0) return null;
+  const from = formatRollbackTarget(rollout);
+  const state =
+    phase === 'rolled-back' ? inlineText`All traffic is on ${from} again` : inlineText`Traffic is returning to ${from}`;
+  return inlineText`${state}, but the canary counted at least ${formatCount(requests)} more requests at weight 0. Unless those had hung, the router ignored that weight or clients bypassed it.`;
 };
 
 const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
@@ -55,6 +85,8 @@ const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
     return traffic.rollbackSentAt === null
       ? null
       : inlineText`The rollback to ${from} was sent at ${formatTime(traffic.rollbackSentAt)} and is not confirmed yet.`;
+  const lateRequests = describeLateRequests(rollout);
+  if (lateRequests !== null) return lateRequests;
   const recheck = rollout.analysis.rechecks?.at(-1);
   // A recheck can follow a control without the canary getting traffic in between.
   const withdrawnAt = rollout.analysis.rechecks?.find(({ restoredAt }) => restoredAt === null)?.startedAt;

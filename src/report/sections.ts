@@ -3,13 +3,16 @@
 import { isSameImage } from '../base/kube/image-name.ts';
 import { listMembers } from '../base/model/group.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
-import { isSecondaryMetric } from '../base/model/main-metrics.ts';
-import { getMetricTitle } from '../base/model/metric-label.ts';
+import { isSecondaryMetric, listMainMetrics } from '../base/model/main-metrics.ts';
+import { getMetricLabel, getMetricTitle } from '../base/model/metric-label.ts';
 import { isPromotedOrPassed } from '../base/model/outcome.ts';
 import type { ContainerImage } from '../base/model/plan.ts';
+import type { PlannedMetric } from '../base/model/planned-metric.ts';
 import type { Rollout, UnanalysedPeriod } from '../base/model/rollout.ts';
 import { formatDuration, formatPodCount, formatTime, formatWeight } from '../base/util/format.ts';
+import { sumBy } from '../base/util/sums.ts';
 import type { Ms } from '../base/util/units.ts';
+import { hasUncountedCanaryGap, withoutEvidenceScore } from '../core/analysis/figures.ts';
 import type { CliName } from './commands.ts';
 import {
   boldText,
@@ -25,27 +28,48 @@ import { describeLoadResults } from './load.ts';
 import { describeLogsResult } from './logs.ts';
 import { formatClockMinute, formatClockTime, formatUtcTimeToMinute, formatUtcTimeToSecond } from './numbers.ts';
 import { explainMetricFailure, renderRollbackSummary } from './rollback.ts';
-import { formatMetricName, isMetricUnanalysed } from './subject.ts';
+import { findMetric, findStepMetric, formatMetricName, isMetricUnanalysed } from './subject.ts';
 import { describePassedCanary } from './until-verdict.ts';
 import { formatOldAndNewVersion } from './versions.ts';
 import { describeRolloutWaits, formatRolloutTimeSpan } from './waits.ts';
 
 const MAX_GAPS_SHOWN = 5;
 
-/** Reports the gaps in the analysis, during which a bad canary would not have been noticed. */
-const describeAnalysisGaps = ({ analysis: { unanalysedPeriods } }: Rollout): readonly InlineText[] => {
-  const gapTexts = unanalysedPeriods.slice(0, MAX_GAPS_SHOWN).map(formatAnalysisGap);
-  if (gapTexts.length === 0) return [];
-  const totalDuration = formatDuration(
-    unanalysedPeriods.reduce((sum, { from, to }) => sum + Math.max(0, to - from), 0),
+/** Lists the metrics whose counters a later run read for a period without a run, and included in a step's verdict. */
+const listMetricsAnalysedLater = (rollout: Rollout, { to }: UnanalysedPeriod): readonly string[] => {
+  const laterSteps = rollout.record.steps.filter(({ weight, endedAt }) => weight > 0 && (endedAt ?? to) >= to);
+  const wasAnalysed = ({ name, kind, provider }: PlannedMetric): boolean => {
+    const { state } = findMetric(rollout, name);
+    // A query's value and a vendor's buckets are analysed only from the time of the takeover.
+    if (kind === 'measured' || provider !== undefined || state === undefined) return false;
+    const isCounted = (state.sampledAt ?? 0) >= to && !hasUncountedCanaryGap(state);
+    const verdicts = laterSteps.flatMap((step) => findStepMetric(step, name) ?? []);
+    return isCounted && !verdicts.every(isMetricUnanalysed);
+  };
+  return listMainMetrics(rollout)
+    .filter(wasAnalysed)
+    .map(({ name }) => name);
+};
+
+/** Reports the periods without a run, in which nothing would have stopped a bad canary. */
+const describeAnalysisGaps = (rollout: Rollout): readonly InlineText[] => {
+  const gapsByMetrics = Map.groupBy(rollout.analysis.unanalysedPeriods, (gap) =>
+    listMetricsAnalysedLater(rollout, gap)
+      .map((name) => getMetricLabel(rollout.plan.metrics, name))
+      .join(', '),
   );
-  const overflowNote =
-    unanalysedPeriods.length > MAX_GAPS_SHOWN
-      ? ` and ${unanalysedPeriods.length - MAX_GAPS_SHOWN} more times, ${totalDuration} in total`
-      : '';
-  return [
-    inlineText`${boldText(inlineText`Metrics were not analysed`)} from ${gapTexts.join(', from ')}${overflowNote}.`,
-  ];
+  return [...gapsByMetrics].map(([metrics, gaps]) =>
+    metrics === ''
+      ? inlineText`${boldText(inlineText`Metrics were not analysed`)} from ${formatAnalysisGaps(gaps)}.`
+      : inlineText`No run watched the canary from ${formatAnalysisGaps(gaps)}. Analysed afterwards for that time: ${metrics}.`,
+  );
+};
+
+const formatAnalysisGaps = (gaps: readonly UnanalysedPeriod[]): string => {
+  const shown = gaps.slice(0, MAX_GAPS_SHOWN).map(formatAnalysisGap).join(', from ');
+  if (gaps.length <= MAX_GAPS_SHOWN) return shown;
+  const totalMs = sumBy(gaps, ({ from, to }) => Math.max(0, to - from));
+  return `${shown} and ${gaps.length - MAX_GAPS_SHOWN} more times, ${formatDuration(totalMs)} in total`;
 };
 
 const formatAnalysisGap = ({ from, to }: UnanalysedPeriod): string =>
@@ -137,7 +161,7 @@ export const describeDryRunRollbacks = ({ plan, analysis }: Rollout): readonly I
       const weight = plan.steps[dryRunFailure.step]?.weight;
       const at = weight === undefined ? '' : ` at ${formatWeight(weight)}`;
       return [
-        inlineText`Dry run: ${boldText(inlineText`${getMetricTitle(plan.metrics, name)}`)} would have triggered a rollback${at}, ${formatTime(dryRunFailure.at)}: ${inlineMessage(dryRunFailure.explanation)}.`,
+        inlineText`Dry run: ${boldText(inlineText`${getMetricTitle(plan.metrics, name)}`)} would have triggered a rollback${at}, ${formatTime(dryRunFailure.at)}: ${inlineMessage(withoutEvidenceScore(dryRunFailure.explanation))}.`,
       ];
     },
   );

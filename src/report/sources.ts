@@ -1,13 +1,14 @@
-// Says in one line which sources a plan reads, or a rollout has read.
+// Says in one line which sources a plan reads or a rollout has read, and which questions they leave open.
 
 import type { MetricSource } from '../base/model/metric-spec.ts';
 import type { Plan } from '../base/model/plan.ts';
-import type { PlannedMetric } from '../base/model/planned-metric.ts';
+import { canAnswer, type PlannedMetric } from '../base/model/planned-metric.ts';
 import { isMetricInUse } from '../base/model/query-value.ts';
 import type { Rollout } from '../base/model/rollout.ts';
+import { isWorker } from '../base/model/worker.ts';
 import type { InlineText } from './inline.ts';
 import { inlineText } from './inline.ts';
-import { areLogsCompared, findStepMetric } from './subject.ts';
+import { areLogsCompared, findStepMetric, measuresLatency } from './subject.ts';
 
 const SOURCE_NAMES: Readonly<Record<MetricSource, string>> = {
   router: "the router's metrics",
@@ -30,8 +31,24 @@ const listSources = (
     const gap = describeGap(metrics);
     names.push(gap === null ? SOURCE_NAMES[source] : `${SOURCE_NAMES[source]} (${gap})`);
   }
+  if (plan.load !== undefined) names.push('generated requests');
   if (hasLogs) names.push('logged errors');
   return names.join(' · ');
+};
+
+/** Returns a sentence to append that names the questions which none of `metrics` can answer, or '' if there are none. */
+const describeOpenQuestions = (plan: Plan, metrics: readonly PlannedMetric[]): string => {
+  // Flagger and Argo Rollouts have metrics of their own.
+  if (plan.controller !== undefined) return '';
+  const hasLoad = plan.load !== undefined;
+  const open: string[] = [];
+  if (!hasLoad && !metrics.some((metric) => canAnswer(metric, 'success'))) open.push('error rate');
+  if (!hasLoad && !metrics.some(measuresLatency)) open.push('latency');
+  if (!metrics.some((metric) => canAnswer(metric, 'share')))
+    open.push(isWorker(plan) ? 'throughput' : 'unanswered requests');
+  if (open.length === 0) return '';
+  const hasUnknownQuery = metrics.some((metric) => metric.questions.length === 0 && !measuresLatency(metric));
+  return `. Not measured${hasUnknownQuery ? ', unless by your queries' : ''}: ${open.join(', ')}`;
 };
 
 export const formatMetricSources = (metrics: readonly PlannedMetric[]): string =>
@@ -39,7 +56,7 @@ export const formatMetricSources = (metrics: readonly PlannedMetric[]): string =
 
 export const describePlannedSources = (plan: Plan): InlineText | null => {
   const sources = listSources(plan, plan.analysis.logs !== undefined, () => null);
-  return sources === '' ? null : inlineText`Sources: ${sources}`;
+  return sources === '' ? null : inlineText`Sources: ${sources}${describeOpenQuestions(plan, plan.metrics)}`;
 };
 
 export const describeReadSources = (rollout: Rollout): InlineText | null => {
@@ -53,5 +70,7 @@ export const describeReadSources = (rollout: Rollout): InlineText | null => {
       return 'unusable, because workers share the counters';
     return rollout.record.finishedAt === null || metrics.some(wasRead) ? null : 'no data';
   });
-  return sources === '' || rollout.record.steps.length === 0 ? null : inlineText`Sources: ${sources}.`;
+  if (sources === '' || rollout.record.steps.length === 0) return null;
+  const usableMetrics = rollout.plan.metrics.filter(({ name }) => isMetricInUse(rollout, name));
+  return inlineText`Sources: ${sources}${describeOpenQuestions(rollout.plan, usableMetrics)}.`;
 };

@@ -175,3 +175,15 @@ export const formatStepSuffix = ({ mirror = 0, isForMatchedUsers }: Partial<Plan
 export const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';
 
 export const getRollingBackIcon = (rollout: Rollout): string => (wasRolloutAborted(rollout) ? '🟠' : '🔴');
+
+/** True for a latency metric. A query that was not recognised shows it only by its unit. */
+export const measuresLatency = (spec: PlannedMetric): boolean =>
+  canAnswer(spec, 'speed') || (spec.kind === 'measured' && ['s', 'ms'].includes(spec.unit ?? ''));
+
+const MAX_ROUNDING_SHARE = 0.05;
+
+/** Formats a step's weight, and the configured one if the router's differs by more than a rounding. */
+export const formatEffectiveWeight = (weight: BasisPoints, configuredWeight: BasisPoints): string =>
+  Math.abs(weight - configuredWeight) <= MAX_ROUNDING_SHARE * configuredWeight
+    ? formatWeight(weight)
+    : `${formatWeight(weight)} (instead of ${formatWeight(configuredWeight)})`;

@@ -1,4 +1,5 @@
 import { isSecondaryMetric } from '../base/model/main-metrics.ts';
+import { hasOpenFinding } from '../base/model/open-finding.ts';
 import type { PlannedStep } from '../base/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
 import { getReachedStepWeight, isStepInTrickle } from '../base/model/trickle.ts';
@@ -8,7 +9,6 @@ import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
 import { OTHER_BUCKETS_NOTE } from '../core/analysis/figures.ts';
 import { hasStepEndedUnanalysed } from '../core/rollout/status.ts';
 import { formatCommandActor } from './audit.ts';
-import { wereCallsCancelled } from './client-errors.ts';
 import {
   buildLoadRows,
   buildMetricColumn,
@@ -29,7 +29,15 @@ import { boldText, EMPTY_INLINE_TEXT, type InlineText, inlineText, joinInline, t
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatDurationProgress, formatHoldDuration } from './numbers.ts';
 import { describeReadSources } from './sources.ts';
-import { findMostUrgentWait, findStepMetric, formatMetricName, formatStepSuffix, listMetricNames } from './subject.ts';
+import { describeFailedStep, describeFailureCause, doFiguresHideFailure, explainPassedStep } from './step-verdict.ts';
+import {
+  findMostUrgentWait,
+  findStepMetric,
+  formatEffectiveWeight,
+  formatMetricName,
+  formatStepSuffix,
+  listMetricNames,
+} from './subject.ts';
 
 /**
  * Only this many metrics fit into the step table of a pull request comment. The other metrics appear in the report's
@@ -129,7 +137,7 @@ const buildFullLoadCells = (rollout: Rollout, metrics: readonly MetricColumn[]):
     boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`),
     EMPTY_INLINE_TEXT,
     ...metrics.map(() => EMPTY_INLINE_TEXT),
-    inlineText`${hasNoData ? 'too little data' : describeFailedStep(rollout, name)} at full load`,
+    inlineText`${hasNoData ? 'too little data' : (describeFailureCause(rollout) ?? inlineText`failed on ${name}`)} at full load`,
   ];
 };
 
@@ -193,14 +201,15 @@ const buildStartedStepCells = (
   const duration = formatStepDuration(record, rollout.record.finishedAt ?? now);
   const isRunning = record.verdict === 'running';
   const wait = isRunning ? findCurrentWaitKind(rollout) : null;
+  const verdict = isStepUnanalysed(rollout, record)
+    ? inlineText`${describeUnanalysedStep(record)}`
+    : formatStepVerdictCell(rollout, record, metrics);
   return [
     inlineText`${isStepUnanalysed(rollout, record) ? '⚪' : getStepVerdictIcon(record, wait)}`,
     formatStepWeightCell(plannedStep, record),
     duration === null ? EMPTY_INLINE_TEXT : inlineText`${duration}`,
     ...metrics.map((column) => formatStepMetricCell(rollout, column, findStepMetric(record, column.name))),
-    isStepUnanalysed(rollout, record)
-      ? inlineText`${describeUnanalysedStep(record)}${formatApproverSuffix(rollout, record, plannedStep)}`
-      : formatStepVerdictCell(record, wait, formatApproverSuffix(rollout, record, plannedStep), rollout),
+    inlineText`${verdict}${record.verdict === 'passed' ? formatApproverSuffix(rollout, record, plannedStep) : ''}`,
   ];
 };
 
@@ -230,11 +239,7 @@ const formatStepWeightCell = (plannedStep: PlannedStep | null, record: StepRecor
   const weight = record?.weight ?? plannedStep?.weight ?? 0;
   if (record !== null && isStepInTrickle(record))
     return boldText(inlineText`${formatWeight(weight)} (trickle at ${formatWeight(getReachedStepWeight(record))})`);
-  const requestedWeight = plannedStep?.configuredWeight ?? weight;
-  const text =
-    requestedWeight === weight
-      ? inlineText`${formatWeight(requestedWeight)}${formatStepSuffix(plannedStep ?? {})}`
-      : inlineText`${formatWeight(requestedWeight)} (as ${formatWeight(weight)})`;
+  const text = inlineText`${formatEffectiveWeight(weight, plannedStep?.configuredWeight ?? weight)}${formatStepSuffix(plannedStep ?? {})}`;
   return record === null || record.verdict === 'passed' ? text : boldText(text);
 };
 
@@ -261,10 +266,11 @@ const formatFigures = (
 };
 
 /** A value is bold if it failed. With a `cause`, such as a hang, another check failed and the value may be fine. */
-const formatStepMetricCell = ({ reason }: Rollout, column: MetricColumn, metric: StepMetric | null): InlineText =>
-  metric === null
-    ? EMPTY_INLINE_TEXT
-    : formatFigures(column, column.formatStep(metric), metric.verdict === 'failed' && reason?.cause === undefined);
+const formatStepMetricCell = (rollout: Rollout, column: MetricColumn, metric: StepMetric | null): InlineText => {
+  if (metric === null) return EMPTY_INLINE_TEXT;
+  const hasFailed = metric.verdict === 'failed' && rollout.reason?.cause === undefined;
+  return formatFigures(column, column.formatStep(metric), hasFailed && !doFiguresHideFailure(rollout, column, metric));
+};
 
 /**
  * Names the person who approved a step, which is the sender of the `resume` command that was accepted during that step.
@@ -283,49 +289,30 @@ const formatApproverSuffix = (
     : inlineText`, approved by ${truncateWithEllipsis(formatCommandActor(approval.sender), MAX_NAME_LENGTH)}`;
 };
 
-const formatStepVerdictCell = (
-  record: StepRecord,
-  wait: Wait['kind'] | null,
-  approverSuffix: InlineText,
-  rollout: Rollout,
-): InlineText => {
-  const listMetricsWithVerdict = (kind: StepMetric['verdict']): InlineText | null => {
-    const names = record.metrics
-      .filter(({ name, verdict }) => verdict === kind && (kind === 'failed' || !isSecondaryMetric(rollout, name)))
-      .map(({ name }) => formatMetricName(rollout.plan, name));
-    return names.length === 0 ? null : joinInline(names, ', ');
-  };
-  const failedMetrics = listMetricsWithVerdict('failed');
+const formatStepVerdictCell = (rollout: Rollout, record: StepRecord, columns: readonly MetricColumn[]): InlineText => {
   switch (record.verdict) {
     case 'failed':
-      return describeFailedStep(rollout, failedMetrics);
+      return describeFailedStep(rollout, record, columns);
     case 'aborted':
       return inlineText`stopped`;
     case 'skipped':
       return inlineText`skipped`;
     case 'passed': {
-      const ignoredMetrics = listMetricsWithVerdict('ignored');
-      return ignoredMetrics === null
-        ? inlineText`passed${approverSuffix}`
-        : inlineText`passed, ${ignoredMetrics} not analysed${approverSuffix}`;
+      const ignored = record.metrics
+        .filter(({ name, verdict }) => verdict === 'ignored' && !isSecondaryMetric(rollout, name))
+        .map(({ name }) => formatMetricName(rollout.plan, name));
+      const ignoredNote = ignored.length === 0 ? '' : inlineText`, ${joinInline(ignored, ', ')} not analysed`;
+      return inlineText`passed${explainPassedStep(rollout, record, columns)}${ignoredNote}`;
     }
-    case 'running':
-      return wait === null ? describeRunningStep(record) : inlineText`${WAIT_LABELS[wait]}`;
+    case 'running': {
+      const wait = findCurrentWaitKind(rollout);
+      return wait === null ? describeRunningStep(rollout, record) : inlineText`${WAIT_LABELS[wait]}`;
+    }
   }
 };
 
-const describeFailedStep = (rollout: Rollout, failedMetrics: InlineText | null): InlineText => {
-  const { reason, plan } = rollout;
-  if (failedMetrics === null) return inlineText`failed`;
-  // The metric's column shows only its error rate, which can be 0% when another of a preset's checks fails.
-  if (wereCallsCancelled(rollout)) return inlineText`failed on timeouts`;
-  if (reason?.cause === 'unanswered' && isWorker(plan)) return inlineText`failed on too few jobs`;
-  if (reason?.cause === 'client-errors') return inlineText`failed on 3xx or 4xx responses`;
-  if (reason?.cause === 'unanswered') return inlineText`failed on requests without a response`;
-  return inlineText`failed on ${failedMetrics}`;
-};
-
-const describeRunningStep = (record: StepRecord): InlineText => {
+const describeRunningStep = (rollout: Rollout, record: StepRecord): InlineText => {
+  if (hasOpenFinding(rollout)) return inlineText`a finding is open`;
   if (record.verifiedAt === null) return inlineText`waiting for the router`;
   if (record.metrics.some(({ verdict }) => verdict === 'pending')) return inlineText`measuring`;
   return record.metrics.length === 0 ? inlineText`running` : inlineText`healthy so far`;

@@ -2,6 +2,7 @@
 
 import { isWaitingForGroup, listMembers } from '../base/model/group.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
+import { hasOpenFinding } from '../base/model/open-finding.ts';
 import { findRunningControl } from '../base/model/recheck.ts';
 import type { Rollout, Wait } from '../base/model/rollout.ts';
 import { findStableRequirement } from '../base/model/serving.ts';
@@ -9,6 +10,7 @@ import { hasStageFlag } from '../base/model/stages.ts';
 import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import type { BasisPoints, Ms } from '../base/util/units.ts';
+import { withoutEvidenceScore } from '../core/analysis/figures.ts';
 import { findWaitDeadline, isAwaitingApproval, isWaitNoticeable, type WaitDeadline } from '../core/rollout/status.ts';
 import { type CliName, describeCanaryCleanup, describeWaysToSendCommand } from './commands.ts';
 import {
@@ -71,7 +73,7 @@ const describeWaitDetails = (
             inlineText`No data for ${formatMetricName(rollout.plan, wait.metric)} since ${formatUtcTimeToSecond(wait.since, now)}: ${inlineMessage(wait.why)}.`,
           ];
     case 'evidence':
-      return isInHeadline ? [] : [inlineText`Also held: ${inlineMessage(wait.why)}.`];
+      return isInHeadline ? [] : [inlineText`Also held: ${inlineMessage(withoutEvidenceScore(wait.why))}.`];
   }
 };
 
@@ -143,7 +145,7 @@ const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[]
     const state = isControlRunning
       ? 'All users are on the old version, because its comparison with the canary'
       : 'The weight is 0 because a recheck';
-    const recheckNote = inlineText`${state} has not finished: ${inlineMessage(recheck.rollbackReason.text)}.`;
+    const recheckNote = inlineText`${state} has not finished: ${inlineMessage(withoutEvidenceScore(recheck.rollbackReason.text))}.`;
     return [notAnalysedNote, recheckNote, describePauseExpiry(rollout, since, now)];
   }
   return rollout.promotion.committedAt === null
@@ -244,7 +246,7 @@ export const describeHoldReason = (rollout: Rollout, wait: Wait, weight: BasisPo
     case 'no-data':
       return inlineText`held at ${formatWeight(weight)}: no data for ${formatMetricName(rollout.plan, wait.metric)} from the canary for ${formatDuration(now - wait.since)}${describeHoldDeadline(rollout, now)}`;
     case 'evidence':
-      return inlineText`held at ${formatWeight(weight)}: ${toHeadlineClause(wait.why, now)}${describeHoldDeadline(rollout, now)}`;
+      return inlineText`held at ${formatWeight(weight)}: ${toHeadlineClause(withoutEvidenceScore(wait.why), now)}${describeHoldDeadline(rollout, now)}`;
     case 'paused':
       return inlineText`paused at ${formatWeight(weight)} ${formatPausedBy(wait.by)} · rolls back at ${formatUtcTimeToMinute(findExpiry(rollout, wait, now).at, now)} unless resumed · ${formatStepPosition(rollout)}`;
     case 'approval':
@@ -252,9 +254,11 @@ export const describeHoldReason = (rollout: Rollout, wait: Wait, weight: BasisPo
   }
 };
 
-/** Returns true if the current step has metrics, and all of them have enough data and pass. */
+/** Returns true if the current step has metrics, all of them have enough data and pass, and no finding is open. */
 export const areAllMetricsPassing = (rollout: Rollout): boolean => {
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
   const isAnalysed = rollout.control.waits.every(({ kind }) => kind === 'approval' || kind === 'paused');
-  return isAnalysed && metrics.length > 0 && metrics.every(({ verdict }) => verdict === 'pass');
+  return (
+    isAnalysed && !hasOpenFinding(rollout) && metrics.length > 0 && metrics.every(({ verdict }) => verdict === 'pass')
+  );
 };

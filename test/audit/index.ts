@@ -1,8 +1,10 @@
 // The audit with which every test of a whole release ends. test/README.md describes it.
+
 import { checkCounts } from './counts.ts';
 import { checkData } from './data.ts';
 import { checkHarm, type HarmLimit } from './harm.ts';
 import { checkLeftovers } from './leftovers.ts';
+import { checkReadability } from './readability.ts';
 import type { RecordedRun, WorldRecord } from './record.ts';
 import { checkSecrets } from './secrets.ts';
 import { checkThresholds } from './thresholds.ts';
@@ -22,6 +24,7 @@ const CHECKS = {
   harm: checkEachRun(checkHarm),
   leftovers: checkEachRun(checkLeftovers),
   data: checkEachRun(checkData),
+  readability: checkEachRun((_record, { summary }) => checkReadability(summary)),
   secrets: checkSecrets,
 } as const;
 

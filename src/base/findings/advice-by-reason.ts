@@ -20,7 +20,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
     "Read the canary's logs and release a fixed version. If the check is wrong, correct it. If the check could not run, release again",
   'metric-no-data':
     'Check that users reach the canary and that it is scraped (the `plan` command tests each metric). With little traffic, use longer intervals or larger weights',
-  'canary-not-ready': 'Fix the error that the pods report, and release again',
+  'canary-not-ready': "Find out from the pods' status and logs why they are not ready, and release again",
   'watchdog-not-ready':
     "Check the watchdog's image, ServiceAccount and Role, and that its pod can reach the API server. Then release again",
   'weight-not-confirmed': 'Check the route status and the logs of its controller, and release again',

@@ -179,7 +179,13 @@ const stepMetricSchema = z.object({
   failures: buildPerVersionSchema(countSchema).nullable(),
   /** The step's formatted latency. Only a latency metric without a `query` has it. */
   latency: buildPerVersionSchema(textSchema.nullable())
-    .extend({ statistic: z.enum(['p99', 'mean']) })
+    .extend({
+      statistic: z.enum(['p99', 'mean']),
+      /** The mean beside a p99, which does not show a slowdown within one bucket. */
+      mean: buildPerVersionSchema(textSchema.nullable()).exactOptional(),
+      /** The number of the canary's requests that put its p99 far above stable's. Unset if it is not. */
+      outliers: countSchema.exactOptional(),
+    })
     .exactOptional(),
   /**
    * The evidence score against the canary, or null if the verdict has none. For a verdict of `failed` or `held`, it can

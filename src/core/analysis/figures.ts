@@ -7,7 +7,19 @@ export { getMsPerHistogramUnit, hasOnlyMeanLatency } from './counting/histograms
 export { countAllRequests } from './counting/service-counts.ts';
 export { hasTooManyFalsePositives } from './forecast/backtest.ts';
 export { compareMeanLatency } from './questions/speed/mean-latency.ts';
-export { formatFailureRates, OTHER_BUCKETS_NOTE, POD_NAME_PATTERN } from './questions/verdict-text.ts';
+export {
+  formatFailureRates,
+  OTHER_BUCKETS_NOTE,
+  POD_NAME_PATTERN,
+  withoutEvidenceScore,
+} from './questions/verdict-text.ts';
 export { RELEVANT_SLOWDOWN } from './statistics/tolerances.ts';
-export { computeMeanLatency, formatLatencyQuantile, formatMeanLatency } from './windows/latency-figures.ts';
+export {
+  computeMeanLatency,
+  countLatencyOutliers,
+  formatLatencyQuantile,
+  formatMeanLatency,
+  getUserLatencyCounts,
+  mayBeOnlyProbeLatency,
+} from './windows/latency-figures.ts';
 export { computeAddedLatency, listRouteLatencies } from './windows/route-latencies.ts';

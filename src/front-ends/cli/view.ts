@@ -1,5 +1,6 @@
 // Renders the live view of one rollout.
 
+import { hasOpenFinding } from '../../base/model/open-finding.ts';
 import type { RolloutEntry } from '../../base/model/outcome.ts';
 import { findQueryGate } from '../../base/model/planned-metric.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../base/model/rollout.ts';
@@ -89,7 +90,8 @@ const toAllStepsCells = ({ title, canary, stable }: ComparisonRow): readonly str
 /** A step begins with too few requests for a p99, so a preset's latency covers all steps. Other metrics show the latest step. */
 const buildMetricRows = (rollout: Rollout, name: string): readonly TableRow[] => {
   const metric = findStepMetric(getLatestStepRecord(rollout), name);
-  const note = metric === null ? undefined : VERDICT_LABELS[metric.verdict];
+  let note = metric === null ? undefined : VERDICT_LABELS[metric.verdict];
+  if (metric?.verdict === 'pass' && hasOpenFinding(rollout)) note = ['yellow', 'passing so far'];
   const { spec, state } = findMetric(rollout, name);
   const latencyRows = spec?.kind === 'latency' && state !== undefined ? buildLatencyRows(rollout, spec, state) : [];
   if (latencyRows.length > 0)

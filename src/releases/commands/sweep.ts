@@ -1,6 +1,7 @@
 import pLimit from 'p-limit';
 import { listMembers } from '../../base/model/group.ts';
 import type { VersionStatus } from '../../base/model/observation.ts';
+import { hasOpenFinding } from '../../base/model/open-finding.ts';
 import { type JobResult, type RolloutEntry, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
@@ -234,7 +235,8 @@ const chooseSweepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal =>
   return isPaused ? { stopReason: null, isSampleOnly: true } : { stopReason: ORPHANED_ROLLOUT_REASON };
 };
 
-const describeSweptRollout = ({ phase, reason, analysis, promotion, traffic }: Rollout): string => {
+const describeSweptRollout = (rollout: Rollout): string => {
+  const { phase, reason, analysis, promotion, traffic } = rollout;
   switch (phase) {
     case 'promoted':
       return 'Promotion finished';
@@ -245,9 +247,9 @@ const describeSweptRollout = ({ phase, reason, analysis, promotion, traffic }: R
     case 'left':
       if (promotion.committedAt !== null && traffic.desired.canary === 0)
         return 'Waiting for the deploy step. The canary had no ready pods, so stable has all traffic';
-      return analysis.metrics.some(({ noDataSince }) => noDataSince !== null)
-        ? 'Paused. There was no data to analyse'
-        : 'Paused. The canary is healthy';
+      if (analysis.metrics.some(({ noDataSince }) => noDataSince !== null))
+        return 'Paused. There was no data to analyse';
+      return hasOpenFinding(rollout) ? 'Paused. A finding against the canary is open' : 'Paused. The canary is healthy';
     default:
       if (reason?.code === 'release-incomplete') return `Stable has the new version and all traffic. ${reason.text}`;
       return `Could not be recovered: ${reason?.text ?? ''}`;

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline, formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { toPlainText } from '../../../src/report/inline.ts';
+import { checkReadability } from '../../audit/readability.ts';
 import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildHostileOpenFixtures, OPEN_ROLLOUT_FIXTURES } from './open-rollout-fixtures.ts';
 import { QUERY_FIXTURES } from './query-fixtures.ts';
@@ -20,9 +21,10 @@ const buildRenderOptions = (fixture: ReportFixture) => ({
 describe('golden files of reports', () => {
   for (const [name, fixture] of Object.entries({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES, ...QUERY_FIXTURES })) {
     test(`the pull request comment for "${name}" matches its golden file`, async () => {
-      await expect(renderPullRequestComment(fixture.situation, buildRenderOptions(fixture))).toMatchFileSnapshot(
-        `golden/${name}.golden.md`,
-      );
+      const comment = renderPullRequestComment(fixture.situation, buildRenderOptions(fixture));
+
+      expect(checkReadability(comment)).toEqual([]);
+      await expect(comment).toMatchFileSnapshot(`golden/${name}.golden.md`);
     });
   }
 

@@ -59,7 +59,7 @@ const buildRatioSpec = (name: string, gate: Partial<RecognisedGate>): PlannedErr
 const buildP99Spec = (gate: Partial<RecognisedGate>): PlannedLatency => ({
   ...COMMON,
   ...RECOGNISED_QUERY_ROLE,
-  questions: ['speed'],
+  questions: ['speed', 'share'],
   judge: gate.flaw === undefined ? 'thresholds' : 'both',
   kind: 'latency',
   name: 'p99',

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { StepRecord } from '../../../src/base/model/rollout.ts';
+import type { StepMetric, StepRecord } from '../../../src/base/model/rollout.ts';
 import { renderStepTable } from '../../../src/report/table.ts';
 import { buildStepRecord, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 
@@ -22,7 +22,33 @@ const listRows = (changes: Partial<StepRecord>): readonly (readonly string[])[] 
   );
 };
 
+const findVerdictWithErrors = (verdict: StepRecord['verdict'], changes: Partial<StepMetric>): string | undefined => {
+  const [errors, ...others] = buildStepRecord(500, '10:00:00').metrics;
+  const metrics = errors === undefined ? others : [{ ...errors, ...changes }, ...others];
+  return listRows({ verdict, metrics })[0]?.at(-1);
+};
+
 describe('the step table', () => {
+  test.each([
+    ['a low error rate', 1, 1_000, /^passed$/],
+    ['one failure in few requests', 1, 38, /^passed: .*1 failure/],
+    ['many failures', 50, 1_000, /^passed: .*floor/],
+  ])('explains a pass with %s only if it may alarm', (_name, failures, requests, verdict) => {
+    const changes = {
+      canary: failures / requests,
+      stable: 0,
+      failures: { canary: failures, stable: 0 },
+      requests: { canary: requests, stable: 1_000 },
+      explanation: 'the rates. Not above the floor',
+    };
+
+    expect(findVerdictWithErrors('passed', changes)).toMatch(verdict);
+  });
+
+  test('does not blame a figure that both versions share', () => {
+    expect(findVerdictWithErrors('failed', { verdict: 'failed', canary: 0, stable: 0 })).toContain('What failed');
+  });
+
   test.each(['running', 'passed', 'failed'] as const)('counts waits into the duration of a %s step', (verdict) => {
     expect(listRows({ verdict, endedAt: verdict === 'running' ? null : NOW })[0]).toContain('3m34s');
   });

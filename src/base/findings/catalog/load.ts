@@ -1,4 +1,4 @@
-import { defineErrorRule, defineWarningRule, type FindingDefinition } from './rule.ts';
+import { defineErrorRule, defineNoteRule, defineWarningRule, type FindingDefinition } from './rule.ts';
 
 export const LOAD_CATALOG = {
   'invalid-load': defineErrorRule(
@@ -17,7 +17,7 @@ export const LOAD_CATALOG = {
     'metric-no-data',
     'Stable redirects a request in `load`, for example to a login page, so its handler is not tested. Request the target, or pass credentials.',
   ),
-  'load-after-first-user': defineWarningRule(
+  'load-after-first-user': defineNoteRule(
     'route-unsupported',
     'Traffic is split by pod count, so users reach the canary before `load` has analysed it. Use a route that splits requests.',
   ),

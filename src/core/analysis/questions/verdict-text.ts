@@ -106,11 +106,22 @@ const describeEvidenceScore = (metric: ScoredMetric, shown: ShownScore, context:
     tolerance < 1.15
       ? ''
       : ` for more than ${Number(tolerance.toPrecision(2))}x ${formatVersionName(getOtherVersion(context.versionUnderTest))}'s rate`;
-  const qualifier = isEvidenceMainlyFromCeiling(metric)
-    ? ` for exceeding the ceiling of ${formatCeiling(metric)}`
-    : toleranceNote;
-  return `Evidence score ${formatEvidenceScore(shown.score)}${qualifier}${shown.isCombined ? ' (all metrics combined)' : ''}; rollback threshold ${context.analysis.rollbackOdds}`;
+  const score = `Evidence score ${formatEvidenceScore(shown.score)}`;
+  const threshold = `${shown.isCombined ? ' (all metrics combined)' : ''}; rollback threshold ${context.analysis.rollbackOdds}`;
+  return isEvidenceMainlyFromCeiling(metric)
+    ? `The rate exceeds the ceiling of ${formatCeiling(metric)}. ${score}${threshold}`
+    : `${score}${toleranceNote}${threshold}`;
 };
+
+/**
+ * Removes the sentences about the evidence score from an explanation, for the top of a report. It works on the text,
+ * because a saved reason, wait or warning has nothing else.
+ */
+export const withoutEvidenceScore = (explanation: string): string =>
+  explanation
+    .split('. ')
+    .filter((sentence, index) => index === 0 || !/evidence score/i.test(sentence))
+    .join('. ');
 
 /** True if the evidence score would be less than half as high without the ceiling test. */
 const isEvidenceMainlyFromCeiling = ({ evidenceSettings, strongestStream }: ScoredMetric): boolean =>

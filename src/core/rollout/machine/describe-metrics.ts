@@ -5,15 +5,11 @@ import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { findQueryGate } from '../../../base/model/planned-metric.ts';
 import type { QueryGate } from '../../../base/model/query-gate.ts';
 import { formatQueryValue, getQueryScope } from '../../../base/model/query-value.ts';
-import {
-  computeAssumedProbeShare,
-  getReportedRouteCounts,
-  toReportedCounts,
-} from '../../../base/model/reported-counts.ts';
+import { computeAssumedProbeShare, toReportedCounts } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatNumber, formatRate } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { formatLatencyQuantile, hasOnlyMeanLatency } from '../../analysis/figures.ts';
+import { formatLatencyQuantile, getUserLatencyCounts, hasOnlyMeanLatency } from '../../analysis/figures.ts';
 import { getVersionUnderTest } from '../../analysis/samples.ts';
 import { describeStepLogErrors } from './logs.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
@@ -50,7 +46,7 @@ export const describeMetricState = (rollout: Rollout, state: MetricState, now: M
 /** Returns null without current data. The counts behind a quantile end when stable is updated. */
 const formatP99Latencies = (rollout: Rollout, spec: PlannedMetric, state: MetricState): string | null => {
   const { noDataSince, step } = state;
-  const counts = getReportedRouteCounts(state);
+  const counts = getUserLatencyCounts(state);
   const isCurrent = noDataSince === null && step.canary.requests > 0 && getVersionUnderTest(rollout) === 'canary';
   if (spec.kind !== 'latency' || counts === undefined || !isCurrent) return null;
   const canary = formatLatencyQuantile(spec, counts.canary, 0.99);

@@ -30,7 +30,8 @@ const describeWaitDeadline = (rollout: Rollout, now: Ms): string => {
 /** Builds the periodic log line with the canary weight, the current activity, its deadline and the latest metrics. */
 export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
   const subject = isControlDeployed(rollout.analysis) ? "Old version in the canary's place" : 'Canary';
-  const weight = `${subject} ${describeConfirmedWeight(rollout)}`;
+  const hasNoCanary = rollout.phase === 'preparing' && rollout.observation?.canary == null;
+  const weight = hasNoCanary ? 'No canary yet' : `${subject} ${describeConfirmedWeight(rollout)}`;
   const metrics = hasStageFlag(rollout.stage, 'logsMetricsInHeartbeat') ? describeAllMetrics(rollout, now) : '';
   const activity = joinSentences(describeCurrentActivity(rollout, now), describeWaitDeadline(rollout, now));
   return createLogEntry(rollout, now, joinSentences(`${weight}, ${activity}`, metrics));

@@ -3,6 +3,7 @@ import { hasLogsPreset } from '../../../base/model/logs.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { PlannedLatency } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse, scaleStatistic } from '../../../base/model/query-value.ts';
+import type { RouteCounts } from '../../../base/model/readings.ts';
 import { toReportedCounts, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -12,10 +13,12 @@ import { formatTime } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import {
   compareMeanLatency,
+  countLatencyOutliers,
   formatLatencyQuantile,
   formatMeanLatency,
   getMsPerHistogramUnit,
   hasOnlyMeanLatency,
+  mayBeOnlyProbeLatency,
 } from '../../analysis/figures.ts';
 import { getLastRecheckEnd } from '../../analysis/recheck.ts';
 import {
@@ -153,15 +156,17 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
 
 const formatStepLatency = (spec: PlannedLatency, { stepHistogram, step }: MetricState): Pick<StepMetric, 'latency'> => {
   if (stepHistogram === undefined) return {};
-  const statistic = spec.form === undefined ? 'p99' : 'mean';
-  const format = (version: VersionRole): string | null => {
-    if (toReportedCounts(step[version]).requests === 0) return null;
-    return statistic === 'p99'
-      ? formatLatencyQuantile(spec, stepHistogram[version], 0.99)
-      : formatMeanLatency(spec, stepHistogram[version]);
-  };
-  const [canary, stable] = [format('canary'), format('stable')];
-  return (canary ?? stable) === null ? {} : { latency: { statistic, canary, stable } };
+  const formatVersions = (format: (counts: RouteCounts) => string | null) => ({
+    canary: mayBeOnlyProbeLatency(step.canary) ? null : format(stepHistogram.canary),
+    stable: mayBeOnlyProbeLatency(step.stable) ? null : format(stepHistogram.stable),
+  });
+  const mean = formatVersions((counts) => formatMeanLatency(spec, counts));
+  if (spec.form !== undefined)
+    return (mean.canary ?? mean.stable) === null ? {} : { latency: { statistic: 'mean', ...mean } };
+  const p99 = formatVersions((counts) => formatLatencyQuantile(spec, counts, 0.99));
+  if ((p99.canary ?? p99.stable) === null) return {};
+  const outliers = countLatencyOutliers(stepHistogram);
+  return { latency: { statistic: 'p99', ...p99, mean, ...(outliers > 0 && { outliers }) } };
 };
 
 /** Counts are rounded, because subtracting probes or an earlier job's requests can leave fractions. */

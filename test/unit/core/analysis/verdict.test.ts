@@ -275,7 +275,7 @@ test('rolls back a canary that fails everything after the hold, even if stable f
     analyseSingleMetric(buildBothFailing(200), HELD_LONG_ENOUGH).kind,
   ]).toEqual(['held', 'failed']);
   expect(analyseSingleMetric(buildBothFailing(200), HELD_LONG_ENOUGH).explanation).toContain(
-    'exceeding the ceiling of 2%',
+    'exceeds the ceiling of 2%',
   );
   expect(analyseSingleMetric(buildBothFailing(20), HELD_LONG_ENOUGH).kind).toBe('pass');
 });
