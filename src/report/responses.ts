@@ -226,11 +226,10 @@ const warnIfCanaryServedTooMany = (
   { responsesByStep = [], quality }: MetricState,
 ): InlineText | null => {
   if (isPromotedOrPassed(phase) || !areCountsComplete({ quality })) return null;
-  const [canary, stable] = [
-    addRouteCounts(responsesByStep.map((step) => step.canary)),
-    addRouteCounts(responsesByStep.map((step) => step.stable)),
-  ];
-  const due = responsesByStep.reduce((sum, step) => sum + step.expectedRequests, 0);
+  const steps = responsesByStep.filter(({ expectedRequests }) => expectedRequests > 0);
+  const canary = addRouteCounts(steps.map((step) => step.canary));
+  const stable = addRouteCounts(steps.map((step) => step.stable));
+  const due = steps.reduce((sum, step) => sum + step.expectedRequests, 0);
   const routeCounts = listCountedRoutes(stable)
     .filter((route) => route !== '')
     .map((route) => ({

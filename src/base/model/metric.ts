@@ -95,7 +95,7 @@ const stepResponsesSchema = z.object({
   stepIndex: indexSchema,
   canary: routeCountsSchema,
   stable: routeCountsSchema,
-  /** The number of requests that the canary should have received, given its weight and stable's request count. */
+  /** The requests that the canary should have received, given its weight and stable's count. It is 0 at full load. */
   expectedRequests: countSchema,
 });
 /** The responses of both versions over the same period of one step. */
@@ -318,7 +318,7 @@ export const metricStateSchema = z.object({
   /** The 5xx responses that a user-written `failures` selector misses, counted from the first such response on. */
   uncountedErrors: buildPerVersionSchema(uncountedErrorsSchema).exactOptional(),
   /**
-   * The responses of both versions in each of the last 10 steps, except for a step at 100%. Only a preset's error
+   * The responses of both versions in each of the last 10 steps, and at full load. Only a preset's error
    * metric records them. The field is not saved if the state would be too large.
    */
   responsesByStep: z.array(stepResponsesSchema).max(100).optional(),

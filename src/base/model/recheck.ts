@@ -94,6 +94,8 @@ export const recheckSchema = z.object({
   outcome: z.enum(['stopped', 'recovered', 'continued', 'no-data']).nullable(),
   /** When the canary's weight was in effect again. Null until then. */
   restoredAt: instantSchema.nullable(),
+  /** When the metric last had no data while a `recovered` symptom could still return. Its time starts again then. */
+  lastOutageAt: instantSchema.exactOptional(),
   /**
    * If the symptom continued, the counts of both versions at weight 0, and the time that they cover. They are the
    * service's level without the canary, and become null again when the service falls below it.

@@ -19,6 +19,7 @@ export {
 } from './counting/metric-state.ts';
 export { withoutOtherVersionPods } from './counting/pod-filter.ts';
 export { computeScrapedPodShare } from './counting/step-traffic.ts';
+export { trackUncountedServerErrors } from './counting/uncounted-errors.ts';
 export { subtractUserCounts } from './counting/user-counts.ts';
 export { withMeasuredServiceProfile } from './poll/profile.ts';
 export { prepareMetricForSaving } from './poll/saving.ts';
@@ -35,5 +36,4 @@ export {
   shortenQueryRanges,
 } from './thresholds/query-range.ts';
 export { isTotalInDoubt } from './thresholds/totals.ts';
-export { trackUncountedServerErrors } from './verdict/uncounted-errors.ts';
 export { withoutRecentScrapes, withoutTrickleFailures, withReplacedPods } from './windows/comparing.ts';

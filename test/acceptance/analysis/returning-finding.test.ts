@@ -72,3 +72,22 @@ test('an eviction does not use up the time in which a returning fault is blamed'
     expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['rolled-back', 2]);
   });
 });
+
+test.each([
+  ['for longer than the problem may take to return', 200_000, 2],
+  ['for good', 3_600_000, 1],
+])('a finding is not dismissed while Prometheus is down %s', (_, outageMs, rechecks) => {
+  const change: Change = (_, { isNew, newShare, random }) =>
+    isNew && newShare > 0.9 && random() < 0.3 ? { code: 500 } : null;
+  return runWithRealisticApp(getScenario('equal', { ...SERVICE, change }), 1, async ({ sandbox, release }) => {
+    let [fullLoads, outageEnd] = [0, 0];
+    sandbox.prometheus.faults.push({ matches: () => Date.now() < outageEnd, answer: { kind: 'status', code: 503 } });
+    const onLine = (line: string) => {
+      if (FULL_LOAD_LINE.test(line) && ++fullLoads === 2) outageEnd = Date.now() + outageMs;
+    };
+    const { run } = await release({}, { onLine });
+
+    expect(run.outputs, run.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
+    expect(countRechecks(run.stdout)).toBe(rechecks);
+  });
+});

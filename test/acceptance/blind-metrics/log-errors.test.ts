@@ -1,13 +1,7 @@
 import { expect, test } from 'vitest';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { inShop, type StepInputs } from '../harness/shop.ts';
-import {
-  type AppPod,
-  createRandom,
-  listBlindMetricsAnnotations,
-  releaseWithOwnSeries,
-  type Tick,
-} from './own-series.ts';
+import { type AppPod, createRandom, releaseWithOwnSeries, type Tick } from './own-series.ts';
 
 const REFUSED = '{"level":"error","msg":"dial tcp: connection refused","status":502}';
 const REWORDED = '{"level":"error","msg":"the upstream is down"}';
@@ -44,36 +38,32 @@ const createCaddy = ({ failingShare = 0, handler = 'reverse_proxy', newLog, oldL
 
 const FLOOD = [REFUSED, 100] as const;
 
-// The last column is the number of annotations that say that the metrics may be blind.
-test.each<[string, Caddy, string, number]>([
+test.each<[string, Caddy, string]>([
   [
     'new errors and too few responses fail',
     { failingShare: 0.25, newLog: FLOOD, inputs: { interval: '30s' } },
     'metric-failed',
-    0,
   ],
   [
     'new errors and a route without responses fail',
     { failingShare: 0.06, handler: '/pay', newLog: FLOOD },
     'metric-failed',
-    0,
   ],
+  ['new errors alone fail, even if stable logged one too', { newLog: FLOOD, oldLog: [REFUSED, 1] }, 'metric-failed'],
+  ["stable's errors in other words pass", { newLog: [REWORDED, 100], oldLog: FLOOD }, 'completed'],
   [
-    'new errors alone are a warning, even if stable logged one too',
-    { newLog: FLOOD, oldLog: [REFUSED, 1] },
+    'a dry run of the logs accepts new errors',
+    { newLog: FLOOD, inputs: { metrics: '- preset: auto\n- { preset: logs, dry-run: true }' } },
     'completed',
-    1,
   ],
-  ["stable's errors in other words are no warning", { newLog: [REWORDED, 100], oldLog: FLOOD }, 'completed', 0],
-  ['`pod-logs: off` reads no logs', { newLog: FLOOD, inputs: { 'pod-logs': 'off' } }, 'completed', 0],
-])('%s', (_, caddy, reasonCode, annotations) => {
+  ['`pod-logs: off` reads no logs', { newLog: FLOOD, inputs: { 'pod-logs': 'off' } }, 'completed'],
+])('%s', (_, caddy, reasonCode) => {
   const objects = buildShopObjects({ name: 'caddy', route: null });
   return inShop({ objects, prometheus: { scrapeIntervalMs: 60_000 } }, async (shop) => {
     const inputs = { deployment: 'caddy', metrics: '- preset: auto', ...caddy.inputs };
     const run = await releaseWithOwnSeries(shop, createCaddy(caddy), inputs);
 
     expect(run.result.reasonCode, run.result.reason).toBe(reasonCode);
-    expect(listBlindMetricsAnnotations(run)).toHaveLength(annotations);
     if (reasonCode === 'metric-failed') expect(run.result.harm.isLowerBound).toBe(true);
   })();
 });

@@ -38,9 +38,6 @@ export const readCanaryWeight = (shop: Shop): number => {
   return canary / (stable + canary);
 };
 
-export const listBlindMetricsAnnotations = ({ stdout }: ReleaseRun): readonly string[] =>
-  stdout.split('\n').filter((line) => line.startsWith('::warning title=Metrics may be blind'));
-
 export const releaseWithOwnSeries = async (shop: Shop, tick: Tick, inputs: StepInputs): Promise<ReleaseRun> => {
   shop.skipAuditCheck('counts', "the requests are not the sandbox's");
   const seriesByPod = new Map<string, Map<string, { labels: Labels; value: number }>>();

@@ -1,13 +1,6 @@
 import { expect, test } from 'vitest';
 import { inShop, type Shop, type StepInputs } from '../harness/shop.ts';
-import {
-  type AppPod,
-  createRandom,
-  listBlindMetricsAnnotations,
-  readCanaryWeight,
-  releaseWithOwnSeries,
-  type Tick,
-} from './own-series.ts';
+import { type AppPod, createRandom, readCanaryWeight, releaseWithOwnSeries, type Tick } from './own-series.ts';
 
 const buildOwnMetric = (counter: string): string => `- name: errors
   requests: ${counter}{namespace="{{namespace}}", pod=~"{{pods}}"}
@@ -56,45 +49,34 @@ const createTraffic = (shop: Shop, service: Service): Tick => {
 const PROBED = { hasHealthChecks: true, rps: 2 };
 const LONG_STEPS = { weights: '50, 80', interval: '3m' };
 
-// The last column is the number of annotations that say that the metrics may be blind.
-test.each<[string, Service, string, number]>([
-  ['own counters pass an equal version', { metrics: OWN_COUNTERS }, 'completed', 0],
-  [
-    'own counters pass although some users bypass the route',
-    { metrics: OWN_COUNTERS, routedShare: 0.7 },
-    'completed',
-    0,
-  ],
+test.each<[string, Service, string]>([
+  ['own counters pass an equal version', { metrics: OWN_COUNTERS }, 'completed'],
+  ['own counters pass although some users bypass the route', { metrics: OWN_COUNTERS, routedShare: 0.7 }, 'completed'],
   [
     'own counters stop a version that hangs on most requests',
     { metrics: OWN_COUNTERS, countedShare: 0.3 },
     'metric-failed',
-    0,
   ],
-  ['own counters stop a canary without users', { metrics: OWN_COUNTERS, routedShare: 0 }, 'weight-not-confirmed', 0],
+  ['own counters stop a canary without users', { metrics: OWN_COUNTERS, routedShare: 0 }, 'weight-not-confirmed'],
   [
-    'own counters warn of a canary that may get only health checks',
+    'own counters stop a canary that may get only health checks',
     { metrics: OWN_COUNTERS, ...PROBED, rps: 5, routedShare: 0 },
-    'completed',
-    1,
+    'weight-not-confirmed',
   ],
   [
     'a preset stops a canary that gets only health checks',
     { metrics: PRESET, ...PROBED, rps: 0, inputs: { weights: '' } },
     'metric-no-data',
-    0,
   ],
   [
     'a preset passes few users beside health checks',
     { metrics: PRESET, ...PROBED, inputs: { weights: '' } },
     'completed',
-    0,
   ],
   [
-    'fewer database queries are only a warning',
+    'fewer database queries pass',
     { metrics: buildOwnMetric('db_queries_total'), counter: 'db_queries_total', countedShare: 0.2 },
     'completed',
-    1,
   ],
   [
     'scrapes that fail for a while are no hang',
@@ -104,27 +86,23 @@ test.each<[string, Service, string, number]>([
       isUnscraped: (index, weight, seconds) => index === 0 && weight === 0.5 && seconds > 40,
     },
     'completed',
-    0,
   ],
   [
-    'a pod that stays unscraped is a warning',
+    'a pod that stays unscraped is missing data',
     { metrics: PRESET, inputs: LONG_STEPS, isUnscraped: (index, weight) => index === 0 && weight >= 0.8 },
-    'completed',
-    1,
+    'metric-no-data',
   ],
   [
     'a canary that is not scraped at full load is missing data',
     { metrics: PRESET, isUnscraped: (_, weight) => weight === 1 },
     'metric-no-data',
-    0,
   ],
-])('%s', (_, service, reasonCode, annotations) =>
+])('%s', (_, service, reasonCode) =>
   inShop({ app: { replicas: 4 }, prometheus: { scrapeIntervalMs: 60_000 } }, async (shop) => {
     const inputs = { route: 'httproute/checkout', weights: '20, 50', metrics: service.metrics, ...service.inputs };
     const run = await releaseWithOwnSeries(shop, createTraffic(shop, service), inputs);
 
     expect(run.result.reasonCode, run.result.reason).toBe(reasonCode);
-    expect(listBlindMetricsAnnotations(run)).toHaveLength(annotations);
     if (reasonCode === 'weight-not-confirmed') expect(run.outputs['result']).not.toContain('"V3"');
     if (service.isUnscraped !== undefined) expect(run.stdout).not.toMatch(/Rechecking|fresh pod/);
   })(),

@@ -1,13 +1,7 @@
 import { expect, test } from 'vitest';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { inShop } from '../harness/shop.ts';
-import {
-  type AppPod,
-  createRandom,
-  listBlindMetricsAnnotations,
-  releaseWithOwnSeries,
-  type Tick,
-} from './own-series.ts';
+import { type AppPod, createRandom, releaseWithOwnSeries, type Tick } from './own-series.ts';
 
 const JOBS = 'jobs_total{namespace="{{namespace}}", pod=~"{{pods}}"}';
 const FAILED_JOBS = JOBS.replace('}"}', '}", result="failed"}');
@@ -21,6 +15,7 @@ interface Worker {
   readonly metrics?: string;
   readonly hasService?: boolean;
   readonly ignoreFirst?: string;
+  readonly interval?: string;
 }
 
 const createQueue = ({ getAppetite = () => 1, getJobs = () => 12 }: Worker): Tick => {
@@ -47,39 +42,44 @@ const createQueue = ({ getAppetite = () => 1, getJobs = () => 12 }: Worker): Tic
 
 const stallsAfter = (jobs: number) => (finished: number) => Number(finished < jobs);
 
-// The last column is the number of annotations that say that the metrics may be blind.
-test.each<[string, Worker, string, number]>([
-  ['works like the old one', {}, 'completed', 0],
-  ['gets its jobs in batches', { getJobs: (second) => (second % 100 < 2 ? 200 : 0) }, 'completed', 0],
-  ['stalls after 120 jobs', { getAppetite: stallsAfter(120) }, 'metric-failed', 0],
-  ['stalls, and has a Service for scraping', { getAppetite: stallsAfter(120), hasService: true }, 'metric-failed', 0],
-  ['stalls, and is analysed by a query', { getAppetite: stallsAfter(120), metrics: QUERY }, 'metric-failed', 0],
-  ['takes no job', { getAppetite: () => 0 }, 'metric-no-data', 0],
+test.each<[string, Worker, string]>([
+  ['works like the old one', {}, 'completed'],
+  ['gets its jobs in batches', { getJobs: (second) => (second % 100 < 2 ? 200 : 0) }, 'completed'],
+  ['stalls after 120 jobs', { getAppetite: stallsAfter(120) }, 'metric-failed'],
+  [
+    'stalls, with steps that add fresh pods in time',
+    { getAppetite: stallsAfter(120), interval: '1m' },
+    'metric-failed',
+  ],
+  ['stalls, and has a Service for scraping', { getAppetite: stallsAfter(120), hasService: true }, 'metric-failed'],
+  ['stalls, and is analysed by a query', { getAppetite: stallsAfter(120), metrics: QUERY }, 'metric-failed'],
+  ['takes no job', { getAppetite: () => 0 }, 'metric-no-data'],
   [
     'counts next to nothing, with `on-no-data: ignore`',
     { getAppetite: stallsAfter(1), metrics: `${COUNTERS}\n  on-no-data: ignore` },
     'completed',
-    2,
   ],
-  ['works, with `ignore-first`', { ignoreFirst: '100s' }, 'completed', 0],
-  ['takes a tenth, with `ignore-first`', { getAppetite: () => 0.1, ignoreFirst: '10s' }, 'metric-failed', 0],
-  ['takes a tenth of its jobs', { getAppetite: () => 0.1 }, 'metric-failed', 0],
+  ['works, with `ignore-first`', { ignoreFirst: '100s' }, 'completed'],
+  ['takes a tenth, with `ignore-first`', { getAppetite: () => 0.1, ignoreFirst: '10s' }, 'metric-failed'],
+  ['takes a tenth of its jobs', { getAppetite: () => 0.1 }, 'metric-failed'],
   [
     'takes a tenth, with `unanswered: false`',
     { getAppetite: () => 0.1, metrics: `${COUNTERS}\n  unanswered: false` },
     'completed',
-    0,
   ],
-  ['takes a third of its jobs', { getAppetite: () => 0.27 }, 'completed', 1],
-  ['has one pod that stalls late', { getAppetite: (jobs, index) => Number(index > 0 || jobs < 650) }, 'completed', 1],
-])('a worker that %s gets the right outcome', (_, worker, reasonCode, annotations) => {
+  ['takes a third of its jobs', { getAppetite: () => 0.27 }, 'metric-failed'],
+  ['has one pod that stalls late', { getAppetite: (jobs, index) => Number(index > 0 || jobs < 650) }, 'metric-failed'],
+])('a worker that %s gets the right outcome', (_, worker, reasonCode) => {
   const objects = buildShopObjects({ route: null, replicas: 3 }).slice(0, worker.hasService ? 2 : 1);
   return inShop({ objects, prometheus: { scrapeIntervalMs: 60_000 } }, async (shop) => {
-    const inputs = { metrics: worker.metrics ?? COUNTERS, interval: '3m', 'ignore-first': worker.ignoreFirst ?? '' };
+    const inputs = {
+      metrics: worker.metrics ?? COUNTERS,
+      interval: worker.interval ?? '3m',
+      'ignore-first': worker.ignoreFirst ?? '',
+    };
     const run = await releaseWithOwnSeries(shop, createQueue(worker), inputs);
 
     expect(run.result.reasonCode, run.result.reason).toBe(reasonCode);
-    expect(listBlindMetricsAnnotations(run)).toHaveLength(annotations);
     expect(run.summary).not.toMatch(/user request|service\/checkout/);
   })();
 });

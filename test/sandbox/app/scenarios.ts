@@ -93,6 +93,7 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildBadRelease('hangs-all-probes-not-counted', injectFault(matchEveryRequest, respondWithStatus(STATUS_HANGS)), {
     countsProbes: false,
   }),
+  buildBadRelease('hangs-20%', injectFault(matchShareOfRequests(0.2), respondWithStatus(STATUS_HANGS))),
   buildBadRelease('hangs-30%', injectFault(matchShareOfRequests(0.3), respondWithStatus(STATUS_HANGS))),
   buildBadRelease(
     'hangs-after-200-requests',
@@ -101,6 +102,13 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildUndecidableRelease('drops-connection-10%', {
     change: injectFault(matchShareOfRequests(0.1), respondWithStatus(STATUS_DROPS)),
   }),
+  buildBadRelease(
+    'drops-connection-12%-120rps',
+    injectFault(matchShareOfRequests(0.12), respondWithStatus(STATUS_DROPS)),
+    {
+      rps: 120,
+    },
+  ),
   buildBadRelease('hangs-30%-traefik', injectFault(matchShareOfRequests(0.3), respondWithStatus(STATUS_HANGS)), {
     exporter: 'traefik',
   }),
@@ -137,7 +145,11 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildBadRelease('route-2%-10x-slower', injectFault(isCheckoutRequest, slowDownBy(10))),
   // Faults that do not appear in the request counters, or that appear in those of both versions.
   { name: 'oom-after-4min', expect: 'rolled-back', oomSeconds: 240 },
-  buildUndecidableRelease('error-logs-only', { change: injectFault(isCheckoutRequest, () => ({})), logsErrors: true }),
+  buildBadRelease(
+    'error-logs-only',
+    injectFault(isCheckoutRequest, () => ({})),
+    { logsErrors: true },
+  ),
   buildBadRelease('hammers-the-database', simulateSharedOverload(failWith500, 0.5)),
   // Good releases, which should not be rolled back.
   buildGoodRelease('cold-30s', { change: simulateColdStart(15) }),

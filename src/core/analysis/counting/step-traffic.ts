@@ -222,11 +222,10 @@ const findRangeToCount = (rollout: Rollout, spec: PlannedCounter, metric: Metric
   if (countUnscrapedCanaryPods(rollout, metric, FAILED_SCRAPE_INTERVALS * scrapeMs) > 0) return { from: to, to };
 
   // Unless probes are told apart, a pod's requests before its first scrape are left out, and that small loss would look
-  // like hangs. The team's own counters also lack the time that `ignore-first` leaves out.
+  // like hangs. The counts also lack the time that `ignore-first` leaves out.
   const { ignoreFirstMs } = rollout.plan.analysis;
   const lacksFirstRequests = spec.work === 'requests' && spec.signals === undefined;
-  const lacksIgnoredTime = spec.origin === 'counters' && ignoreFirstMs > 0;
-  if (!lacksFirstRequests && !lacksIgnoredTime) return { from, to };
+  if (!lacksFirstRequests && ignoreFirstMs === 0) return { from, to };
   const podStarts = listFirstPodScrapeTimes(rollout, metric, 'canary').map((at) => at + ignoreFirstMs);
   return { from: Math.max(from, ...podStarts), to };
 };

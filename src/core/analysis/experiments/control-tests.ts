@@ -15,7 +15,7 @@ import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES } from '../counting/trickl
 import { isClearlySlower, measureLaterHalf } from '../questions/speed/lasting-slowdown.ts';
 import { hasCanaryMissedWarmUp } from '../questions/speed/warm-up-end.ts';
 import { type EventRate, scoreHigherRate, scorePoissonShortfall } from '../statistics/poisson.ts';
-import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
+import { MIN_ANSWERED_SHARE, RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
 import { listPodHistories, sumPeriods } from '../windows/pod-history.ts';
 import { haveFastPodsSlowedDown } from '../windows/pod-trend.ts';
 import { computeLatencyAllowance, findFailuresAtStart, measureWarmUp, NO_WARM_UP } from '../windows/warm-up.ts';
@@ -160,7 +160,7 @@ const toResponseLevel = (counts: Readonly<Record<VersionRole, number>>, weight: 
 const toRate = ({ level, requests }: SymptomLevel): EventRate => ({ events: level * requests, exposure: requests });
 
 /** The control's responses must exceed the canary's by this factor, with this log-likelihood ratio. */
-const MORE_RESPONSES = { factor: 1.1, logOdds: Math.log(20) } as const;
+const MORE_RESPONSES = { factor: 1 / MIN_ANSWERED_SHARE, logOdds: Math.log(20) } as const;
 
 const missingResponsesTest: ControlTest = {
   measureCanary: ({ plan, traffic, record }, _, metric) => {
@@ -179,7 +179,9 @@ const missingResponsesTest: ControlTest = {
       scoreHigherRate(toRate(measured), toRate(canary), MORE_RESPONSES.factor) * (1 - weight / ALL_TRAFFIC);
     if (logOdds >= MORE_RESPONSES.logOdds) return { measured, isComplete: true };
     const routedShare = Math.min(1, ((counts.canary / (counts.canary + counts.stable)) * ALL_TRAFFIC) / weight);
-    const isComplete = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
+    const isPrecise = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
+    // A control that is nearer to its full share than to the canary's may yet prove to have more.
+    const isComplete = isPrecise && measured.level <= (1 + canary.level) / 2;
     const hasShortfall = scorePoissonShortfall(counts.canary, measured.requests) >= MORE_RESPONSES.logOdds;
     return isComplete || hasShortfall ? { measured, isComplete, explanation: { routedShare } } : null;
   },

@@ -36,12 +36,21 @@ const MIN_LOG_ODDS_OF_CHANGE = Math.log(100);
 const MIN_RECENT_STABLE_REQUESTS = 100;
 
 /**
- * True if this run may take the canary's traffic away and give it back. Flagger and Argo Rollouts set their own
- * weights, a selector switch moves all users at once, and `sweep` only samples the metrics.
+ * A selector switch moves all users at once, so a second try would double the harm of errors or slowness. It switches
+ * back only for the symptoms that a bot or a dip in traffic causes as often as a new version does.
  */
-export const canRecheck = ({ plan, traffic, promotion, control, analysis: { rechecks = [] } }: Rollout): boolean =>
+const SIGNALS_THAT_SWITCH_BACK: readonly (Symptom['signal'] | undefined)[] = ['client-errors', 'unanswered'];
+
+/**
+ * True if this run may take the canary's traffic away and give it back. Flagger and Argo Rollouts set their own
+ * weights, and `sweep` only samples the metrics.
+ */
+export const canRecheck = (
+  { plan, traffic, promotion, control, analysis: { rechecks = [] } }: Rollout,
+  signal?: Symptom['signal'],
+): boolean =>
   plan.controller === undefined &&
-  plan.target.selectors === undefined &&
+  (plan.target.selectors === undefined || SIGNALS_THAT_SWITCH_BACK.includes(signal)) &&
   plan.analysis.mode === 'decide' &&
   traffic.desired.canary > 0 &&
   promotion.committedAt === null &&
@@ -49,8 +58,11 @@ export const canRecheck = ({ plan, traffic, promotion, control, analysis: { rech
   rechecks.length < MAX_RECHECKS;
 
 /** A provider that reports in time buckets is too late for a recheck, and a dry-run metric must not move traffic. */
-export const canRecheckMetric = (rollout: Rollout, { provider, dryRun }: PlannedMetric): boolean =>
-  canRecheck(rollout) && provider === undefined && !dryRun;
+export const canRecheckMetric = (
+  rollout: Rollout,
+  { provider, dryRun }: PlannedMetric,
+  signal?: Symptom['signal'],
+): boolean => canRecheck(rollout, signal) && provider === undefined && !dryRun;
 
 const wasScrapedSinceRecheck = (rollout: Rollout, metric: MetricState): boolean =>
   computeObservedMs(metric, getLastRecheckEnd(rollout), rollout.plan.timings.counterIntervalMs) > 0;

@@ -1,14 +1,26 @@
 // Measures the service's warm-up and routed share during a rollout, for the next release.
 
+import type { MetricState } from '../../../base/model/metric.ts';
+import { areCountsComplete } from '../../../base/model/metric.ts';
 import { isDetectingHangs } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ServiceProfile } from '../../../base/model/service-profile.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { listWatchedWindows } from '../counting/expected-requests.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
-import { measureRoutedShare } from '../verdict/unanswered.ts';
+import { MIN_REQUESTS_FOR_ROUTED_SHARE } from '../experiments/control-tests.ts';
+import { measureShareOfWork } from '../questions/share/share-counts.ts';
 import { findWarmUpForNextRelease } from '../windows/warm-up.ts';
+
+/** Returns the share of the service's requests that followed the weight, or null if it cannot be measured yet. */
+const measureRoutedShare = (rollout: Rollout, metric: MetricState): number | null => {
+  if (!areCountsComplete(metric) || hasStickySessions(rollout.plan.target)) return null;
+  const { events, exposure } = measureShareOfWork(listWatchedWindows(rollout, metric.traffic));
+  return exposure < MIN_REQUESTS_FOR_ROUTED_SHARE ? null : Number(Math.min(1, events / exposure).toFixed(2));
+};
 
 /** Updates the rollout's measurements of the service from the state of its metrics. */
 export const withMeasuredServiceProfile = (rollout: Rollout): Rollout => {

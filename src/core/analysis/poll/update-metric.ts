@@ -30,6 +30,7 @@ import {
 } from '../counting/metric-state.ts';
 import { buildNewSeriesOptions, buildUpdatedStableSeriesOptions, withAppPodNames } from '../counting/new-series.ts';
 import { findNonCounterSelectorKey } from '../counting/no-counter.ts';
+import { filterSeriesByPod } from '../counting/pod-filter.ts';
 import { wereUsersSubtracted } from '../counting/probes.ts';
 import { withCountQuality } from '../counting/quality.ts';
 import { findStableUpdateWindow } from '../counting/stable-update.ts';
@@ -243,11 +244,28 @@ const NOT_SCRAPED: Omit<VersionUpdate, 'metric'> = {
   podsWithCounterDrop: [],
 };
 
+/**
+ * After a selector switch, open connections stay on stable's pods. Their requests belong to the service's total, in
+ * which they would otherwise look like hangs, but not to the baseline.
+ */
+const withOpenConnections = (update: VersionUpdate, poll: Poll): VersionUpdate => {
+  const { metric } = update;
+  const isStablePod = (pod: string | null): boolean =>
+    pod?.startsWith(`${poll.rollout.plan.target.deployment}-`) === true;
+  const sample = poll.samples.stable && filterSeriesByPod(poll.samples.stable, isStablePod);
+  if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return update;
+  const options = buildCountingOptions(metric, 'stable', poll);
+  const { cursors, analysedReadings } = countVersionRequests(metric, sample, options);
+  return { ...update, metric: { ...metric, cursors }, readings: analysedReadings };
+};
+
 /** Counts one version's sample into the metric, or says why the sample is unusable. */
 const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Poll): VersionUpdate => {
   const { rollout, spec, samples } = poll;
-  if (isVersionWithoutUsers(rollout, spec, version))
-    return { ...NOT_SCRAPED, metric: closeUncountedGap(metric, version, 'no-users') };
+  if (isVersionWithoutUsers(rollout, spec, version)) {
+    const skipped = { ...NOT_SCRAPED, metric: closeUncountedGap(metric, version, 'no-users') };
+    return version === 'stable' ? withOpenConnections(skipped, poll) : skipped;
+  }
   if (version === 'canary' && isCanaryAwaitingFirstRequest(poll)) return { ...NOT_SCRAPED, metric };
   if (hasRouterDeletedIdleSeries(version, poll)) return { ...NOT_SCRAPED, metric };
 

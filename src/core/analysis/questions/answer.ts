@@ -1,4 +1,6 @@
-// A check looks at one metric for a fault that the comparison of the versions' rates can miss.
+// The answer to a question is a verdict. `pass` is yes, and `failed` is no. The others are unknown: `held` while the
+// counts speak against the canary, and `pending` or `ignored` while they are too few. A part of a question returns null
+// if it has nothing against the canary.
 
 import type { MetricVerdict } from '../../../base/model/metric.ts';
 import type { PresetFailureCause } from '../../../base/model/signals.ts';
@@ -23,3 +25,33 @@ export const pickWorseVerdict = (first: MetricVerdict, second: MetricVerdict | n
   second !== null && VERDICTS_WORST_FIRST.indexOf(second.kind) < VERDICTS_WORST_FIRST.indexOf(first.kind)
     ? second
     : first;
+
+/** Returns the first of the worst answers, or null if there is none. */
+export const pickWorstAnswer = (...answers: readonly (MetricVerdict | null)[]): MetricVerdict | null => {
+  const found = answers.filter((answer) => answer !== null);
+  return found.length === 0 ? null : found.reduce(pickWorseVerdict);
+};
+
+/** Where the rollout stands, as far as a question needs to know. */
+export interface StepProgress {
+  /** True once the step has held its weight for its whole interval. */
+  readonly isOver: boolean;
+  readonly isLastStep: boolean;
+  /** True once suspect metrics have used up the time for which they may hold the weight. */
+  readonly hasReachedMaxHold: boolean;
+  readonly holdOdds: number;
+  readonly rollbackOdds: number;
+}
+
+/** Holds the weight for a suspicion that may be chance. It passes if the whole hold has not confirmed it. */
+export const holdForEvidence = (
+  explanation: string,
+  { hasReachedMaxHold }: StepProgress,
+  evidenceScore: number | null = null,
+): MetricVerdict | null => (hasReachedMaxHold ? null : { kind: 'held', evidenceScore, explanation });
+
+/** Keeps a step from ending for a failure that may pass by itself. The failure stands if it lasts for the whole hold. */
+export const holdAtEndOfStep = (failure: MetricVerdict, progress: StepProgress): MetricVerdict | null => {
+  if (!progress.isOver) return null;
+  return progress.hasReachedMaxHold ? failure : buildVerdict('held', failure.explanation);
+};

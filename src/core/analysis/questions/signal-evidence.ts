@@ -7,7 +7,7 @@ import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
 import { isPresetCheckEnabled, type PresetFailureCause } from '../../../base/model/signals.ts';
 
 /** The part of an error metric's weight that each signal gets. The overall error rate keeps the rest. */
-const SIGNAL_WEIGHTS = { 'per-route': 0.2, 'client-errors': 0.06, unanswered: 0.08 } as const;
+const SIGNAL_WEIGHTS = { 'per-route': 0.2, 'client-errors': 0.06 } as const;
 type WeightedSignal = keyof typeof SIGNAL_WEIGHTS & PresetFailureCause;
 
 export interface SignalEvidence {

@@ -1,8 +1,10 @@
-// A check looks at one metric for a fault that the comparison of the versions' rates can miss.
+// What the files that put a question to one metric of a rollout have in common.
 
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
+import type { StepProgress } from '../questions/answer.ts';
 
 /** Returns null without a finding. A check can only make a verdict worse. */
 export type Check = (rollout: Rollout, spec: PlannedCounter, metric: MetricState) => MetricVerdict | null;
@@ -10,3 +12,15 @@ export type Check = (rollout: Rollout, spec: PlannedCounter, metric: MetricState
 /** True once suspect metrics have used up the time for which they may hold the weight. */
 export const hasReachedMaxHold = ({ plan, analysis }: Rollout): boolean =>
   analysis.stepExtensionMs >= plan.timings.noDataTimeoutMs;
+
+export const getStepProgress = (rollout: Rollout): StepProgress => {
+  const { plan, step, stage } = rollout;
+  const { holdOdds, rollbackOdds } = plan.analysis;
+  return {
+    isOver: hasStageFlag(stage, 'holdsStep') && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0),
+    isLastStep: step === plan.steps.length - 1,
+    hasReachedMaxHold: hasReachedMaxHold(rollout),
+    holdOdds,
+    rollbackOdds,
+  };
+};

@@ -9,7 +9,6 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { getWorkNoun, isWorker } from '../../../base/model/worker.ts';
 import { formatCount, formatRate, formatRatio, quoteRouteLabel } from '../../../base/util/format.ts';
 import { computeFailureRatio } from '../statistics/evidence.ts';
-import { listDisagreements } from './disagreements.ts';
 import { findVanishedRoute } from './vanished-route.ts';
 
 const describeVanishedRoute = (rollout: Rollout, metric: MetricState): Concern | null => {
@@ -53,7 +52,6 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
     ),
   );
   const concerns = errorMetrics.map((metric) => describeVanishedRoute(rollout, metric));
-  if (isFinal || rollout.step === rollout.plan.steps.length - 1) concerns.push(...listDisagreements(rollout));
   const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
   if (isFinal && busiest !== undefined && rollout.checks.load?.answeredAt == null)
     concerns.push(findWeakEvidence(rollout, busiest));

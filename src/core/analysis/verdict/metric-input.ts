@@ -2,7 +2,7 @@
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { canAnswer, isFromPreset } from '../../../base/model/planned-metric.ts';
+import { isFromPreset } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { isLowTrafficStep } from '../counting/low-traffic.ts';
@@ -15,8 +15,6 @@ import { getCurrentDispersion } from '../service/dispersion-learning.ts';
 import { measureRepairedShares } from '../windows/repairs.ts';
 import { getKnownWarmUp } from '../windows/warm-up.ts';
 import { assessNewPods } from './new-pods.ts';
-import { isOutcounted } from './other-sources.ts';
-import { findUnansweredEvidence } from './unanswered.ts';
 
 const listSignalEvidence = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): readonly SignalEvidence[] => {
   if (spec.kind !== 'counted' || !isFromPreset(spec) || metric.versionUnderTest !== 'canary') return [];
@@ -28,8 +26,6 @@ const listSignalEvidence = (rollout: Rollout, spec: PlannedCounter, metric: Metr
   if (byRoute && !isBelowFloor) evidence.push(findRouteErrorEvidence(metric, dispersion));
   if (isPresetCheckEnabled(spec.signals, 'client-errors'))
     evidence.push(findClientErrorEvidence(metric, { dispersion, byRoute }));
-  if (canAnswer(spec, 'share') && !isOutcounted(rollout, spec, metric))
-    evidence.push(findUnansweredEvidence(rollout, metric));
   return evidence.filter((signal) => signal !== null);
 };
 

@@ -1,4 +1,4 @@
-// Gives each metric its verdict. `computeVerdict` is the list of all rules that can hold or fail a canary.
+// Gives each metric its verdict, from its answers to the three questions.
 
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
@@ -10,34 +10,25 @@ import { formatCount } from '../../../base/util/format.ts';
 import { isBaselineStep } from '../counting/baseline.ts';
 import { countObservedCanaryPods } from '../counting/counting.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
-import { buildVerdict, pickWorseVerdict } from '../questions/answer.ts';
+import { buildVerdict, pickWorseVerdict, pickWorstAnswer } from '../questions/answer.ts';
 import { analyseMetrics } from '../questions/compare-rates.ts';
 import { analyseMatchStep } from '../questions/success/match-step.ts';
 import { countAnalysedSteps, getEvidenceStepIndex } from '../windows/comparing.ts';
-import {
-  checkCanaryIsBusy,
-  checkCountRisesWithWeight,
-  checkMissingResponses,
-  checkShareOfJobs,
-  mustCanaryWork,
-} from './canary-work.ts';
 import type { Check } from './check.ts';
 import { hasReachedMaxHold } from './check.ts';
 import { hasFailingReference } from './failing-reference.ts';
-import { checkResponsesAtFullLoad } from './full-load-responses.ts';
-import { checkAgainstHistory } from './history-test.ts';
 import { buildMetricInput } from './metric-input.ts';
 import { judgeSharedCounters } from './other-sources.ts';
-import { analyseRecognisedQuery, checkClientAborts } from './recognised-verdict.ts';
+import { analyseRecognisedQuery } from './recognised-verdict.ts';
+import { askShare } from './share.ts';
 import { askSpeed } from './speed.ts';
-import { checkCanaryHasSuccesses, withWorstRoute } from './successes.ts';
+import { askSuccess, withWorstRoute } from './success.ts';
 import { checkTrickleIsAnswered, isAwaitingFirstWeight } from './trickle.ts';
-import { checkUncountedErrors } from './uncounted-errors.ts';
 import { askWholeService } from './whole-service.ts';
 
 /**
- * Returns the worst of all findings about one metric. `comparison` is the result of the sequential test, or of a
- * recognised query's thresholds. test/bench/releases.md names the benchmark row that needs each rule.
+ * Returns the worst of a metric's answers. `comparison` is the answer of the sequential test on all sources together,
+ * or of a recognised query's thresholds.
  */
 const computeVerdict = (
   rollout: Rollout,
@@ -48,41 +39,22 @@ const computeVerdict = (
   // The updated stable runs the version that has passed every check.
   if (metric.versionUnderTest === 'stable') return comparison;
 
-  let verdict = withWorstRoute(rollout, spec, metric, comparison);
-  const apply = (check: Check): void => {
-    if (verdict.kind !== 'failed') verdict = pickWorseVerdict(verdict, check(rollout, spec, metric));
-  };
-
-  // The canary fails requests in a way that the comparison cannot prove, or does not count.
-  apply(checkAgainstHistory);
-  apply(checkUncountedErrors);
-  apply(checkClientAborts);
-
-  // The canary does not do its share of the work, and so has no failures.
-  if (mustCanaryWork(rollout, spec, metric)) {
-    apply(checkMissingResponses);
-    apply(checkCanaryIsBusy);
-    apply(checkShareOfJobs);
-    apply(checkCountRisesWithWeight);
-    apply(checkResponsesAtFullLoad);
-  }
-
-  // The canary looks no worse than what it is compared with, and is bad all the same.
-  apply(askSpeed);
-  apply(askWholeService);
-  apply(checkCanaryHasSuccesses);
+  const ask = (question: Check): MetricVerdict | null => question(rollout, spec, metric);
+  const finding = pickWorstAnswer(ask(askSuccess), ask(askShare), ask(askSpeed), ask(askWholeService));
+  const verdict = pickWorseVerdict(withWorstRoute(rollout, spec, metric, comparison), finding);
 
   // A trickle can only show that the canary is broken or silent.
-  if (verdict.kind !== 'ignored' && isAwaitingFirstWeight(rollout, spec, metric))
-    verdict = buildVerdict('pending', 'waiting for a scrape at the first weight');
-  apply(checkTrickleIsAnswered);
-  return verdict;
+  const isTooEarly = verdict.kind !== 'ignored' && isAwaitingFirstWeight(rollout, spec, metric);
+  const waiting = buildVerdict('pending', 'waiting for a scrape at the first weight');
+  return pickWorseVerdict(isTooEarly ? waiting : verdict, ask(checkTrickleIsAnswered));
 };
 
-/** Every success in shared counters did happen, so a long silence still shows that the trickle is not answered. */
+/** Every success in shared counters did happen, so they can still show that the canary is silent. */
 const judgeUnusableMetric = (rollout: Rollout, spec: PlannedMetric | undefined, metric: MetricState): MetricVerdict => {
-  const silence = spec === undefined || spec.kind === 'measured' ? null : checkTrickleIsAnswered(rollout, spec, metric);
-  return pickWorseVerdict(judgeSharedCounters(rollout, metric), silence);
+  const verdict = judgeSharedCounters(rollout, metric);
+  if (spec === undefined || spec.kind === 'measured') return verdict;
+  const silence = pickWorstAnswer(checkTrickleIsAnswered(rollout, spec, metric), askShare(rollout, spec, metric));
+  return pickWorseVerdict(verdict, silence);
 };
 
 /** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */

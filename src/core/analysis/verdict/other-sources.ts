@@ -1,13 +1,16 @@
 // Weighs one source against the others that count the same requests.
 
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import { getCountQuality } from '../../../base/model/metric.ts';
+import { areCountsComplete, getCountQuality } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { canAnswer, isDetectingHangs } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { buildFailure, buildVerdict } from '../questions/answer.ts';
+import { buildFailure, buildVerdict, holdAtEndOfStep } from '../questions/answer.ts';
+import { mayBeOnlyProbes } from '../questions/share/silence.ts';
 import { findObviousFailure } from '../statistics/backstop.ts';
+import type { Check } from './check.ts';
+import { getStepProgress } from './check.ts';
 
 const countCanarySuccesses = ({ total: { canary } }: MetricState): number => canary.requests - canary.failures;
 
@@ -60,4 +63,32 @@ export const judgeSharedCounters = (rollout: Rollout, metric: MetricState): Metr
   if (metric.quality.stable !== 'complete' && spec.onNoData !== 'ignore')
     return buildFailure('shared-counters', `${SHARED_COUNTERS}, and no other source counts the requests`);
   return ignored;
+};
+
+/** One of several workers gets fewer probes and scrapes than this in a minute. */
+const MAX_PROBES_PER_WORKER_MINUTE = 30;
+
+/** Every request in a counter did happen, so one that is higher than probes can make it shows that there were users. */
+const hasCounterOutgrownProbes = ({ record }: Rollout, { busiestPoints = {} }: MetricState): boolean =>
+  Object.entries(busiestPoints)
+    .filter(([key]) => key.startsWith('canary|'))
+    .flatMap(([, points]) => points)
+    .some(([at, value]) => value > (MAX_PROBES_PER_WORKER_MINUTE * (at - record.startedAt)) / 60_000);
+
+/**
+ * Counters that fall cannot be compared with the weight, so a canary that hangs would pass on its probes. If the team
+ * asked for them, the last step ends only once they or another source show that the canary has served users.
+ */
+export const askWhetherFallingCountersShowUsers: Check = (rollout, spec, metric) => {
+  const progress = getStepProgress(rollout);
+  const isAskedFor = isDetectingHangs(spec) && spec.onNoData !== 'ignore';
+  if (!isAskedFor || !progress.isLastStep || metric.busiestPoints === undefined) return null;
+  const hasOtherSource = rollout.analysis.metrics.some(
+    (other) => areCountsComplete(other) && other.traffic !== undefined && countCanarySuccesses(other) > 0,
+  );
+  const hasUsers = metric.traffic?.countsByStep.some((step) => !mayBeOnlyProbes(step)) === true;
+  if (hasOtherSource || hasCounterOutgrownProbes(rollout, metric) || (hasUsers && isMetricInUse(rollout, spec.name)))
+    return null;
+  const explanation = `its counters fall without a restart, and none shows more than health probes. The canary may hang`;
+  return holdAtEndOfStep(buildFailure('shared-counters', explanation), progress);
 };

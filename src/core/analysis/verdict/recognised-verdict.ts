@@ -1,22 +1,15 @@
 // Makes the verdict on a recognised query. Its thresholds decide, but say nothing about requests without a response.
 
-import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { MIN_REQUESTS_FOR_QUERY, type RecognisedGate } from '../../../base/model/query-gate.ts';
-import { sumMatchingCounts, sumOverRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
-import { isAbandonedStatus } from '../../../base/promql/statuses.ts';
-import { formatCount, formatRate, formatVersionName } from '../../../base/util/format.ts';
-import type { VersionRole } from '../../../base/util/units.ts';
+import { formatCount, formatVersionName } from '../../../base/util/format.ts';
 import { getRequestMinimum, isLowTrafficStep } from '../counting/low-traffic.ts';
-import { buildFailure, buildVerdict, pickWorseVerdict } from '../questions/answer.ts';
-import { analyseMetrics, MIN_FAILURES_FOR_ROLLBACK } from '../questions/compare-rates.ts';
+import { buildVerdict, pickWorseVerdict } from '../questions/answer.ts';
+import { analyseMetrics } from '../questions/compare-rates.ts';
 import type { AnalysisContext } from '../questions/scored-metric.ts';
-import { type EventRate, scoreHigherRate } from '../statistics/poisson.ts';
 import { checkThresholds, formatFailedMeasurements, hasNonZeroWeight } from '../thresholds/threshold.ts';
-import type { Check } from './check.ts';
 import { buildMetricInput } from './metric-input.ts';
 
 const checkEnoughRequests = (rollout: Rollout, metric: MetricState, isLastStep: boolean): MetricVerdict | null => {
@@ -46,25 +39,6 @@ const checkGate = (rollout: Rollout, gate: RecognisedGate, metric: MetricState, 
   if (needsStable && checkThresholds(gate, canary ?? 0, stable).kind === 'unknown')
     return buildVerdict('pending', 'stable has no value to compare with');
   return buildVerdict('pass', `within its thresholds${formatFailedMeasurements(gate, metric)}`);
-};
-
-/** Clients give up on the canary if it has this share of such requests, and clearly this multiple of stable's. */
-const CLIENT_ABORTS = { minShare: 0.01, factor: 3, logOdds: Math.log(1_000) } as const;
-
-/** A router counts a request that hangs when its client gives up, under a status that a query for 5xx takes for a success. */
-export const checkClientAborts: Check = (_rollout, spec, { counts }) => {
-  // A preset has these requests in its error rate, unless it took over a threshold that was not meant for them.
-  const isInErrorRate = spec.origin === 'preset' || (spec.origin === 'added' && spec.floor === null);
-  if (isInErrorRate || counts === undefined || !isPresetCheckEnabled(spec.signals, 'unanswered')) return null;
-  const countAborts = (version: VersionRole): EventRate => ({
-    events: sumMatchingCounts(counts[version], isAbandonedStatus),
-    exposure: sumOverRoutes(counts[version], REQUESTS_KEY),
-  });
-  const [canary, stable] = [countAborts('canary'), countAborts('stable')];
-  if (canary.events < Math.max(MIN_FAILURES_FOR_ROLLBACK, CLIENT_ABORTS.minShare * canary.exposure)) return null;
-  if (scoreHigherRate(canary, stable, CLIENT_ABORTS.factor) < CLIENT_ABORTS.logOdds) return null;
-  const rates = `canary ${formatRate(canary.events, canary.exposure)}, stable ${formatRate(stable.events, stable.exposure)}`;
-  return buildFailure('unanswered', `clients gave up before the response: ${rates}`);
 };
 
 export const analyseRecognisedQuery = (

@@ -216,7 +216,7 @@ const addScrapePairsToEvidence = (
     return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
   }
   if (spec.signals === undefined || subject === 'stable') return { ...metric, streams };
-  return { ...metric, streams, responsesByStep: addStepResponses(rollout, metric.responsesByStep ?? [], pairs) };
+  return { ...metric, streams, responsesByStep: addStepResponses(rollout, metric, pairs) };
 };
 
 const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: RequestCounts): EvidenceStream => ({

@@ -4,14 +4,13 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import { getStepBucketWaitMs } from '../../../base/model/provider-delay.ts';
-import { getMaxReturnMs, MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { getLastRecheckEnd } from '../../analysis/recheck.ts';
 import { countUnscrapedCanaryPods, getNewestScrapeTime, getVersionUnderTest } from '../../analysis/samples.ts';
 import { computeMinStepDuration } from '../../analysis/timing.ts';
 import { assessFullLoad, hasFailureRatioRisen } from '../../analysis/verdicts.ts';
 import { MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
+import { describeWaitForProblemToReturn } from './open-finding.ts';
 import {
   describeMissingStableRequests,
   describeProviderDataWait,
@@ -36,6 +35,11 @@ export const getMaxWaitForMetricsMs = (plan: Plan): Ms => {
 const lacksQueryMeasurement = ({ plan, analysis }: Rollout, name: string): boolean =>
   plan.metrics.some((spec) => spec.name === name && spec.kind === 'measured') &&
   analysis.metrics.some((metric) => metric.name === name && metric.measurementsInStep === 0);
+
+const describeMetricWithoutData = (rollout: Rollout): string | null =>
+  rollout.control.skipsSteps
+    ? null
+    : (listReasonsStepMustWait(rollout).find(({ kind }) => kind === 'no-data')?.why ?? null);
 
 /** Describes a metric that has no data about the version under test at this weight. Returns null if all have data. */
 export const describeMissingData = (rollout: Rollout): string | null =>
@@ -97,18 +101,6 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
   return (readings.at(-1)?.to ?? 0) >= dueAt && requests >= MIN_MEANINGFUL_REQUESTS;
 };
 
-/** Describes the wait at 100% for a problem that stopped in the last recheck. Returns null once it has stayed away. */
-export const describeWaitForProblemToReturn = (rollout: Rollout, now: Ms): string | null => {
-  const recheck = rollout.analysis.rechecks?.findLast(({ outcome }) => outcome === 'recovered');
-  if (recheck === undefined || rollout.control.skipsSteps) return null;
-  // The step may have been paused or repeated before the problem came, which must not lengthen the wait.
-  const maxWaitMs = MAX_OVERLOAD_RETURN_MS + (rollout.record.steps.at(-1)?.intervalMs ?? 0);
-  const mayReturn = now - getLastRecheckEnd(rollout) < Math.min(maxWaitMs, getMaxReturnMs(rollout, recheck));
-  return mayReturn && rollout.traffic.desired.canary === ALL_TRAFFIC
-    ? 'the problem to return at full load, or to stay away'
-    : null;
-};
-
 /** Describes the wait for metrics that reflect the stage's weight. Returns null once they do, or the time is up. */
 export const describeWaitForMetricsAtWeight = (rollout: Rollout, now: Ms): string | null => {
   const { plan, stage, traffic } = rollout;
@@ -116,13 +108,14 @@ export const describeWaitForMetricsAtWeight = (rollout: Rollout, now: Ms): strin
   const isCanaryTested = getVersionUnderTest(rollout) === 'canary' && traffic.desired.canary === ALL_TRAFFIC;
   const analysisText = isCanaryTested ? 'the analysis at full load' : 'the analysis of the updated stable';
   if (now - verifiedAt < plan.timings.finalHoldMs) return analysisText;
-  const returnWait = isCanaryTested ? describeWaitForProblemToReturn(rollout, now) : null;
+  const returnWait = isCanaryTested ? describeWaitForProblemToReturn(rollout) : null;
   if (returnWait !== null) return returnWait;
   const isTimeUp = now - verifiedAt >= getMaxWaitForMetricsMs(plan);
   // The canary can still be rolled back, so its query must recover or fail. The updated stable has the stage's deadline.
   const breach = isCanaryTested || !isTimeUp ? findQueryBeyondThreshold(rollout) : undefined;
   if (breach !== undefined) return `${breach.name} to be within its thresholds`;
-  if (isTimeUp) return null;
+  // Missing data never passes the canary. `no-data-timeout` ends that wait with a rollback.
+  if (isTimeUp) return isCanaryTested ? describeMetricWithoutData(rollout) : null;
   const isScrapeMissing = listMetricsThatCanFailRollout(rollout).some(
     ([{ kind, provider }, metric]) =>
       kind !== 'measured' &&

@@ -34,6 +34,7 @@ import { getDirectScrapeInterval } from '../../analysis/timing.ts';
 import { getMetricCalibration, withMetricVerdicts } from '../../analysis/verdicts.ts';
 import { withBrokenStableConcern } from './broken-stable.ts';
 import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
+import { recordOutageOfOpenFinding } from './open-finding.ts';
 import { isAwaitingQueryScope, recordQueryScopes, recordScopePoll } from './query-scope.ts';
 
 /** Records the samples of one query in the state of their metrics, and updates the verdicts. */
@@ -89,7 +90,7 @@ export const recordMetricSamples = (
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
   const podsWithDecreasedCounters = results.flatMap(({ podsWithCounterDrop }) => podsWithCounterDrop);
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
-  if (!isWithdrawingCanary(rollout)) updatedRollout = expireBaselines(updatedRollout);
+  if (!isWithdrawingCanary(rollout)) updatedRollout = recordOutageOfOpenFinding(expireBaselines(updatedRollout), now);
   const metrics = withMetricVerdicts(updatedRollout).map((metric) => recordDryRunFailure(updatedRollout, metric, now));
   updatedRollout = withBrokenStableConcern(updateRollout(updatedRollout, { analysis: { metrics } }));
   return withMeasuredServiceProfile(withSickPodWarnings(withLargeFailureBurstWarnings(updatedRollout)));

@@ -23,12 +23,13 @@ import { dropCancellableEffects, isStableUnableToTakeTraffic, rollBackOrHalt } f
 
 /** Returns the doubt that must be rechecked before this failure causes a rollback, or null if it rolls back at once. */
 export const findDoubtToRecheck = (rollout: Rollout, reason: Reason): Doubt | null => {
-  if (reason.code !== 'metric-failed' || !canRecheck(rollout)) return null;
+  if (reason.code !== 'metric-failed') return null;
   if (isStableUnableToTakeTraffic(rollout, rollout.observation)) return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === reason.metric);
   // A provider that reports in time buckets would show the result of a recheck only minutes later.
   if (spec === undefined || spec.provider !== undefined) return null;
-  return rollout.analysis.metrics.find(({ name }) => name === spec.name)?.verdict.recheckCause ?? null;
+  const doubt = rollout.analysis.metrics.find(({ name }) => name === spec.name)?.verdict.recheckCause;
+  return doubt !== undefined && canRecheck(rollout, doubt.signal) ? doubt : null;
 };
 
 export const startRecheck = (
@@ -72,7 +73,7 @@ const isNewVersionAtFault = (rollout: Rollout, recheck: Recheck, earlier: readon
   const lastBreak = listPeriodsWithoutCanary(rollout.analysis).findLast(
     ({ startedAt }) => startedAt < recheck.startedAt,
   );
-  const returnedAfterMs = recheck.startedAt - (lastBreak?.restoredAt ?? 0);
+  const returnedAfterMs = recheck.startedAt - Math.max(lastBreak?.restoredAt ?? 0, previous.lastOutageAt ?? 0);
   return returnedAfterMs <= getMaxReturnMs(rollout, previous) + 2 * rollout.plan.timings.counterIntervalMs;
 };
 

@@ -23,6 +23,7 @@ import {
 import { areLogsSuspect, findLogsFailure, findLogsWait, needsFinalLogsRead } from './logs.ts';
 import { findUncountedFailuresReason, needsNewLogErrors } from './new-log-errors.ts';
 import { checkObservedShare, MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
+import { findUnsettledFinding } from './open-finding.ts';
 import { describeFirstLoadAnalysisWait } from './phases/load.ts';
 import { checkCanaryIdleAfterSwitch, listWaitsForStableBaseline } from './switch-gate.ts';
 
@@ -46,7 +47,8 @@ export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (reado
   for (const spec of rollout.plan.metrics) {
     const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (state === undefined || spec.dryRun) continue;
-    if (isMetricInUse(rollout, spec.name) || state.verdict.kind === 'failed') metrics.push([spec, state]);
+    const hasFinding = state.verdict.kind === 'failed' || state.verdict.kind === 'held';
+    if (isMetricInUse(rollout, spec.name) || hasFinding) metrics.push([spec, state]);
   }
   return metrics;
 };
@@ -262,8 +264,9 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
       };
     }
   }
-  if (hasStageFlag(rollout.stage, 'isFullLoad') && findQueryBeyondThreshold(rollout)?.noDataSince != null)
-    return checkNoDataTimeout(rollout, now);
+  const unsettled = findUnsettledFinding(rollout, now);
+  if (unsettled !== null) return unsettled;
+  if (hasStageFlag(rollout.stage, 'isFullLoad')) return checkNoDataTimeout(rollout, now);
   if (rollout.phase !== 'progressing' || !hasStageFlag(rollout.stage, 'holdsStep')) return null;
   return (
     findLogsFailure(rollout) ??

@@ -14,7 +14,7 @@ import { getRouteCount, listCountedRoutes } from '../../../base/model/readings.t
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { getReachedStepWeight } from '../../../base/model/trickle.ts';
-import type { VersionRole } from '../../../base/util/units.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { countUnsharedLogErrors, explainOpaqueRoutes, groupCanaryLogErrors } from '../../analysis/logs.ts';
 import { canCompareLogsAtWeight } from '../machine/logs.ts';
 import type { ReconcileContext } from './context.ts';
@@ -106,7 +106,9 @@ export const readUnsharedLogErrors = async (
   const { cluster, workload, readsLogs = true } = context;
   const readLogs = async (version: VersionRole): Promise<readonly string[]> => {
     const pods = await cluster.list(workload.getPodsRef(cache, rollout.plan.target, version), signal);
-    return pods.kind === 'ok' ? readVersionLogs(context, rollout, version, pods.value, signal) : [];
+    // The canary's pods were ready when this stage began, so the errors of their start are left out.
+    const since = version === 'canary' ? rollout.stage.since : undefined;
+    return pods.kind === 'ok' ? readVersionLogs(context, rollout, version, pods.value, signal, since) : [];
   };
   const canaryLogs = readsLogs ? await readLogs('canary') : [];
   if (canaryLogs.length === 0) return null;
@@ -126,9 +128,10 @@ const readVersionLogs = async (
   version: VersionRole,
   pods: readonly KubeObject[],
   signal: AbortSignal,
+  since: Ms = rollout.traffic.firstTrafficAt ?? rollout.record.startedAt,
 ): Promise<readonly string[]> => {
   const { traffic, record } = rollout;
-  const periodMs = context.clock.now() - (traffic.firstTrafficAt ?? record.startedAt);
+  const periodMs = context.clock.now() - since;
   const wasStableIdle = traffic.firstTrafficAt !== null && !record.steps.some(canCompareLogsAtWeight);
   const seconds = Math.max(1, Math.ceil(periodMs / 1_000)) * (version === 'stable' && wasStableIdle ? 2 : 1);
   const selectedPods = sortPodsWorstFirst(pods).slice(0, LOG_LIMITS.pods);

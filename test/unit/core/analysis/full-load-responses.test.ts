@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { MetricState } from '../../../../src/base/model/metric.ts';
 import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
-import { checkResponsesAtFullLoad } from '../../../../src/core/analysis/verdict/full-load-responses.ts';
+import { askShareAtFullLoad } from '../../../../src/core/analysis/verdict/full-load.ts';
 import { enterStageByName } from '../../../../src/core/rollout/machine/stage.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 
@@ -29,7 +29,7 @@ const findCause = (sessions: object, canary: object[], stable: object[] = []) =>
     traffic: { countsByStep: [{ step: 0, ms: 60_000, canary: 1_500, stable: 4_500 }] },
     recentScrapes: { readings: { canary, stable } },
   } as unknown as MetricState;
-  return checkResponsesAtFullLoad(rollout, { ...COUNTED_ERROR_METRIC, work: 'requests', questions: ['share'] }, metric)
+  return askShareAtFullLoad(rollout, { ...COUNTED_ERROR_METRIC, work: 'requests', questions: ['share'] }, metric)
     ?.cause;
 };
 

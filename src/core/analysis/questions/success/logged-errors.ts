@@ -29,8 +29,8 @@ const TOLERANCE = 2;
  * a lost connection, then weighs little. A rollback needs errors that continue over several reads.
  */
 const MAX_ERRORS_PER_POD_AND_READ = 2;
-/** Logs are tested in addition to the other metrics, so their threshold is this multiple of the usual one. */
-const ROLLBACK_THRESHOLD_FACTOR = 3;
+/** Logs are tested in addition to the other metrics, so their score counts only for this part. */
+const LOGS_WEIGHT = 1 / 3;
 /** From this evidence score on, a step is held as long as the score keeps rising. */
 const MIN_SCORE_TO_HOLD = 2;
 const HOLD_AFTER_RISE_MS: Ms = 30_000;
@@ -144,16 +144,16 @@ export const formatLogErrorRates = ({ canary, stable }: CountsByVersion): string
   `canary ${formatLogErrorRate(canary)}, stable ${formatLogErrorRate(stable)} per pod`;
 
 export const computeLogsVerdict = (state: LogsState, context: LogsContext): MetricVerdict => {
-  const evidenceScore = computeLogsScore(state.evidence, context);
-  const threshold = ROLLBACK_THRESHOLD_FACTOR * context.rollbackOdds;
-  const explanation = `${formatLogErrorRates(state.totalCounts)}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}`;
-  if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
+  const ownScore = computeLogsScore(state.evidence, context);
+  const evidenceScore = LOGS_WEIGHT * ownScore;
+  const explanation = `${formatLogErrorRates(state.totalCounts)}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${context.rollbackOdds}`;
+  if (evidenceScore >= context.rollbackOdds) return { kind: 'failed', evidenceScore, explanation };
   if (state.readFailure !== null) return buildVerdict('pending', state.readFailure.why);
 
   const { canary, stable } = getStepLogCounts(state, context.step);
   if (canary.coveredPodMs === 0) return buildVerdict('pending', 'waiting for logs from ready pods of both versions');
   const isRising = state.readAt - state.evidenceRoseAt < HOLD_AFTER_RISE_MS;
-  if (evidenceScore >= MIN_SCORE_TO_HOLD && isRising && !context.hasReachedMaxHold)
+  if (ownScore >= MIN_SCORE_TO_HOLD && isRising && !context.hasReachedMaxHold)
     return { kind: 'held', evidenceScore, explanation };
   if (canary.errors + canary.otherLines === 0 && stable.otherLines >= MIN_LINES_OF_BUSY_STABLE) {
     const silence = `the canary logged nothing while stable logged ${formatCount(stable.otherLines)} lines. It may be idle or stuck`;

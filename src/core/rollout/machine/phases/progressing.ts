@@ -5,7 +5,7 @@ import { doesCanaryGetAllTraffic, isSplitByRouter } from '../../../../base/model
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { isScaledByPods } from '../../../analysis/samples.ts';
 import { isIntervalCutShort, shouldSkipStep } from '../broken-stable.ts';
-import { describeWaitForProblemToReturn } from '../first-scrape.ts';
+import { describeWaitForProblemToReturn } from '../open-finding.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
   hasSuspectMetric,
@@ -114,7 +114,7 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
   if (!isIntervalOver && !isIntervalCutShort(rollout)) return 'the step interval';
   const why =
     listReasonsStepMustWait(rollout)[0]?.why ??
-    describeWaitForProblemToReturn(rollout, now) ??
+    describeWaitForProblemToReturn(rollout) ??
     describePendingWorkflowCheck(rollout) ??
     describeLoadTestWait(rollout, rollout.stage.countedUntil, now);
   if (why !== null) return why;

@@ -1,7 +1,6 @@
 // Catches a broken canary whose errors the metric's `failures` selector misses. That selector may name a metric that is
 // not exported, or leave out a status. The 5xx responses among the `requests` series still reveal those errors.
 
-import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, UncountedErrors } from '../../../base/model/metric.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
 import type { PlannedErrors, PlannedMetric } from '../../../base/model/planned-metric.ts';
@@ -11,21 +10,8 @@ import { listExpressionSelectors, parsePromql, type SelectorExpression } from '.
 import { classifyStatusMatcher, isServerError } from '../../../base/promql/statuses.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { getMetricCalibration } from '../counting/calibration.ts';
-import { getVersionUnderTest, type SampleLookup } from '../counting/metric-state.ts';
-import { getLastPointTime, listRequestSeries } from '../counting/new-series.ts';
-import { formatEvidenceScore, formatFailureRates } from '../questions/verdict-text.ts';
-import { buildSimpleSettings, sanitiseCounts, scoreTotals } from '../statistics/evidence.ts';
-import type { Check } from './check.ts';
-import { hasReachedMaxHold } from './check.ts';
-
-/**
- * For 5xx responses that `failures` does not count, the canary may have up to twice stable's rate. This margin keeps
- * the extra test from adding many false rollbacks.
- */
-const UNCOUNTED_ERROR_TOLERANCE = 2;
-/** This test guards against a wrong selector. It is not part of the evidence score, and so needs more evidence. */
-const THRESHOLD_FACTOR = 3;
+import { getVersionUnderTest, type SampleLookup } from './metric-state.ts';
+import { getLastPointTime, listRequestSeries } from './new-series.ts';
 
 /** True if a metric already checks 5xx responses itself. */
 const checksServerErrorStatuses = (spec: PlannedMetric): boolean => {
@@ -128,23 +114,4 @@ const computeIncreaseSince = ({ points }: Series, since: Ms, podStartedAt: Ms | 
   const isNew = firstAt > since && firstAt > (podStartedAt ?? firstAt);
   const base = isNew ? 0 : (points.findLast(([at]) => at <= since)?.[1] ?? first);
   return points.reduce((highest, [at, value]) => (at > since ? Math.max(highest, value) : highest), base) - base;
-};
-
-/** Compares the versions' 5xx responses that `failures` does not count. */
-export const checkUncountedErrors: Check = (rollout, spec, { uncountedErrors, total }) => {
-  if (uncountedErrors === undefined) return null;
-  const countErrors = (version: VersionRole): RequestCounts => {
-    const { errors, countedFailures } = uncountedErrors[version];
-    return sanitiseCounts({ requests: total[version].requests, failures: errors - countedFailures });
-  };
-  const [canary, stable] = [countErrors('canary'), countErrors('stable')];
-  const { analysis } = rollout.plan;
-  if (canary.failures < analysis.minFailures || canary.failures <= (spec.floor ?? 0) * canary.requests) return null;
-  const { dispersion } = getMetricCalibration(analysis, spec.name);
-  const evidenceScore = scoreTotals(canary, stable, buildSimpleSettings(UNCOUNTED_ERROR_TOLERANCE, dispersion));
-  const threshold = THRESHOLD_FACTOR * analysis.rollbackOdds;
-  const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
-  if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
-  const isSuspect = evidenceScore >= analysis.holdOdds && !hasReachedMaxHold(rollout);
-  return isSuspect ? { kind: 'held', evidenceScore, explanation } : null;
 };

@@ -7,26 +7,22 @@ import { isDetectingHangs } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
-import { formatNumber, formatPodCount } from '../../../base/util/format.ts';
+import { formatPodCount } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from '../counting/alignment.ts';
-import { getMetricCalibration } from '../counting/calibration.ts';
+import { findRateInHistory, getMetricCalibration } from '../counting/calibration.ts';
 import {
   countUnscrapedCanaryPods,
   getLastingScrapeFailureMs,
   getNewestScrapeTime,
   listLastCanaryScrapes,
 } from '../counting/failed-scrapes.ts';
-import {
-  computeObservedMs,
-  computeServiceRequestRate,
-  countAllRequests,
-  UNANSWERED,
-} from '../counting/service-counts.ts';
+import { computeObservedMs, computeServiceRequestRate, countAllRequests } from '../counting/service-counts.ts';
 import { computeScrapedPodShare, listFirstPodScrapeTimes } from '../counting/step-traffic.ts';
 import { canRecheckMetric } from '../experiments/doubt.ts';
 import { buildFailure, buildVerdict } from '../questions/answer.ts';
-import { type EventRate, scoreHigherRate, scorePoissonExcess, scorePoissonShortfall } from '../statistics/poisson.ts';
+import { answerServiceTotal } from '../questions/share/service-total.ts';
+import { type EventRate, scorePoissonExcess, scorePoissonShortfall } from '../statistics/poisson.ts';
 import { findExplainingRecheck } from '../windows/rechecks.ts';
 import type { Check } from './check.ts';
 import { hasReachedMaxHold } from './check.ts';
@@ -34,7 +30,6 @@ import { hasReachedMaxHold } from './check.ts';
 /** The first scrapes at full load are suspect if they have clearly less than this share of the expected responses. */
 const MIN_SHARE_OF_EXPECTED_RESPONSES = 0.9;
 const MIN_LOG_ODDS_TO_WAIT = Math.log(10);
-const MIN_LOG_ODDS_TO_RECHECK = Math.log(1000);
 
 interface LossLimits {
   /** The stage waits until it is ruled out that the canary answers only this share of its requests. */
@@ -45,18 +40,18 @@ interface LossLimits {
 
 /**
  * The steps usually find small losses, so full load looks only for large ones, which saves many good releases a scrape.
- * With sticky sessions, the steps move too few clients to show a loss, so the limits are tighter.
+ * With sticky sessions or a selector switch, the steps cannot show a loss, so the limits are tighter.
  */
 const getLossLimits = ({ plan }: Rollout): LossLimits =>
-  hasStickySessions(plan.target)
+  hasStickySessions(plan.target) || plan.target.selectors !== undefined
     ? { answeredShareToRuleOut: 0.5, maxDriftFactor: 1.2 }
     : { answeredShareToRuleOut: 0.25, maxDriftFactor: 1.5 };
 
-const findLastStepTraffic = ({ stage, traffic }: Rollout, metric: MetricState): StepTraffic | undefined => {
-  const isFullLoad =
-    hasStageFlag(stage, 'isFullLoad') || (hasStageFlag(stage, 'holdsStep') && traffic.desired.canary === ALL_TRAFFIC);
-  return isFullLoad && areCountsComplete(metric) ? metric.traffic?.countsByStep.at(-1) : undefined;
-};
+const hasAllTraffic = ({ stage, traffic }: Rollout): boolean =>
+  hasStageFlag(stage, 'isFullLoad') || (hasStageFlag(stage, 'holdsStep') && traffic.desired.canary === ALL_TRAFFIC);
+
+const findLastStepTraffic = (rollout: Rollout, metric: MetricState): StepTraffic | undefined =>
+  hasAllTraffic(rollout) && areCountsComplete(metric) ? metric.traffic?.countsByStep.at(-1) : undefined;
 
 /** Traffic drifts further during a long step at 100%, so after `scrapes` only a fall by `factor` is suspect. */
 const LATE_LOSS = { scrapes: 3, factor: 4 } as const;
@@ -90,12 +85,19 @@ export const assessFullLoad = (
   return scorePoissonExcess(responses, responsesWithHangs) >= MIN_LOG_ODDS_TO_WAIT ? 'as-expected' : 'unclear';
 };
 
-/** Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. */
-const findExpectedResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic): EventRate => {
+/**
+ * Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. A
+ * selector switch has no such step, and stable's history takes its place.
+ */
+const findExpectedResponses = (rollout: Rollout, metric: MetricState): EventRate | null => {
+  const { plan, record } = rollout;
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
-  if (recheck?.baseline != null && recheck.startedAt >= (rollout.record.steps.at(-1)?.endedAt ?? 0))
+  if (recheck?.baseline != null && recheck.startedAt >= (record.steps.at(-1)?.endedAt ?? 0))
     return { events: countAllRequests(recheck.baseline.counts), exposure: recheck.baseline.ms };
-  return { events: lastStep.canary + lastStep.stable, exposure: lastStep.ms };
+  const lastStep = findLastStepTraffic(rollout, metric);
+  if (lastStep !== undefined) return { events: lastStep.canary + lastStep.stable, exposure: lastStep.ms };
+  const history = plan.target.selectors === undefined ? null : findRateInHistory(plan.analysis, metric.name);
+  return history && { events: history.requests, exposure: history.durationMs };
 };
 
 const countCanaryTargets = (rollout: Rollout, metric: MetricState): number => {
@@ -117,7 +119,7 @@ const wasWholeCanaryScrapedSince = (rollout: Rollout, metric: MetricState, since
 };
 
 /** The canary is not promoted while the scrapes of this share of its pods fail. */
-const MAX_UNSCRAPED_POD_SHARE = 1 / 3;
+const MAX_UNSCRAPED_POD_SHARE = 0.1;
 
 /** A pod that hangs at full load may stop serving its metrics too. That is missing data, which must not pass. */
 const checkCanaryIsScraped: Check = (rollout, spec, metric) => {
@@ -131,33 +133,31 @@ const checkCanaryIsScraped: Check = (rollout, spec, metric) => {
   return hasReachedMaxHold(rollout) ? null : buildVerdict('held', explanation);
 };
 
-/**
- * Asks for a recheck if whole scrapes at full load show far fewer responses than the last step. Otherwise returns null.
- */
-export const checkResponsesAtFullLoad: Check = (rollout, spec, metric) => {
+const getMaxDriftFactor = (rollout: Rollout, metric: MetricState, verifiedAt: Ms): number => {
   const { plan, stage } = rollout;
-  const lastStep = findLastStepTraffic(rollout, metric);
-  if (!lastStep || stage.verifiedAt === null || !isDetectingHangs(spec) || !canRecheckMetric(rollout, spec))
-    return null;
+  const lateAfterMs = LATE_LOSS.scrapes * Math.max(15_000, plan.timings.counterIntervalMs);
+  const isLate = hasStageFlag(stage, 'holdsStep') && getNewestScrapeTime(metric) - verifiedAt > lateAfterMs;
+  // Open connections stay on stable after a selector switch. If it is no longer scraped, their requests are missing too.
+  const isStableUnseen =
+    plan.target.selectors !== undefined && !metric.recentScrapes?.readings.stable.some(({ to }) => to > verifiedAt);
+  return isLate || isStableUnseen ? LATE_LOSS.factor : getLossLimits(rollout).maxDriftFactor;
+};
+
+/** Compares the service's whole scrapes at full load with its responses before. */
+export const askShareAtFullLoad: Check = (rollout, spec, metric) => {
+  const { plan, stage } = rollout;
+  const { verifiedAt } = stage;
+  if (!hasAllTraffic(rollout) || verifiedAt === null || !isDetectingHangs(spec)) return null;
+  const before = findExpectedResponses(rollout, metric);
+  if (!before?.events || !canRecheckMetric(rollout, spec, 'unanswered')) return null;
   if (lacksCanaryScrapes(rollout, metric)) return checkCanaryIsScraped(rollout, spec, metric);
-  if (!wasWholeCanaryScrapedSince(rollout, metric, stage.verifiedAt)) return null;
+  if (!wasWholeCanaryScrapedSince(rollout, metric, verifiedAt)) return null;
 
-  const observedMs = computeObservedMs(metric, stage.verifiedAt, plan.timings.counterIntervalMs);
-  const rate = computeServiceRequestRate(metric, stage.verifiedAt);
-  const before = findExpectedResponses(rollout, metric, lastStep);
-  if (before.events === 0) return null;
-  const isLate =
-    getNewestScrapeTime(metric) - stage.verifiedAt >
-    LATE_LOSS.scrapes * Math.max(15_000, plan.timings.counterIntervalMs);
-  const maxDriftFactor =
-    isLate && !hasStageFlag(stage, 'isFullLoad') ? LATE_LOSS.factor : getLossLimits(rollout).maxDriftFactor;
-  const logOdds = scoreHigherRate(before, { events: rate * observedMs, exposure: observedMs }, maxDriftFactor);
-  const dispersion = getMetricCalibration(plan.analysis, metric.name).traffic?.dispersion ?? 1;
-  if (logOdds / dispersion < MIN_LOG_ODDS_TO_RECHECK) return null;
-
-  const healthyLevel = before.events / before.exposure;
-  // With a level of 0, any response at weight 0 would count as a recovery.
-  const degradedLevel = Math.max(rate, healthyLevel / 20);
-  const explanation = `the service answered ${formatNumber(1_000 * rate, 'requests/s')}, down from ${formatNumber(1_000 * healthyLevel, 'requests/s')}`;
-  return { ...buildFailure('unanswered', explanation), recheckCause: { ...UNANSWERED, degradedLevel, healthyLevel } };
+  const observedMs = computeObservedMs(metric, verifiedAt, plan.timings.counterIntervalMs);
+  return answerServiceTotal({
+    before,
+    now: { events: computeServiceRequestRate(metric, verifiedAt) * observedMs, exposure: observedMs },
+    maxDriftFactor: getMaxDriftFactor(rollout, metric, verifiedAt),
+    dispersion: getMetricCalibration(plan.analysis, metric.name).traffic?.dispersion ?? 1,
+  });
 };

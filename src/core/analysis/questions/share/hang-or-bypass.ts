@@ -1,0 +1,67 @@
+// A canary can have fewer responses than its weight should yield for two reasons. A request that hangs is nobody's, so
+// it is missing from the service's total. A request that bypasses the route is stable's. Each function here returns a
+// log-likelihood ratio.
+
+import { sumBy } from '../../../../base/util/sums.ts';
+import type { Ms } from '../../../../base/util/units.ts';
+import { countDueResponses, type ServiceRate, type ShareWindow } from './share-counts.ts';
+
+/** Returns the canary's share of the responses, if it gets or answers only `part` of what its weight should send. */
+type ShareModel = (weight: number, part: number) => number;
+
+const withHangs: ShareModel = (weight, answered) => (weight * answered) / (weight * answered + 1 - weight);
+const withBypass: ShareModel = (weight, routed) => weight * routed;
+
+const PERCENTS = Array.from({ length: 100 }, (_, index) => (index + 1) / 100);
+
+/** Returns the log-likelihood of the windows under a model, with the best-fitting of these parts. */
+const fitModel = (windows: readonly ShareWindow[], model: ShareModel, parts: readonly number[]): number => {
+  const computeLogLikelihood = (part: number): number =>
+    sumBy(windows, ({ weight, canary, stable }) => {
+      const share = model(weight, part);
+      return canary * Math.log(share) + stable * Math.log(1 - share);
+    });
+  return Math.max(...parts.map(computeLogLikelihood));
+};
+
+/** Scores that the canary has less than `minPart` of its responses, for whichever reason. */
+export const scoreShortfall = (windows: readonly ShareWindow[], minPart: number): number => {
+  const healthyParts = PERCENTS.filter((part) => part >= minPart);
+  return fitModel(windows, withHangs, PERCENTS) - fitModel(windows, withHangs, healthyParts);
+};
+
+/**
+ * Scores hangs against a bypass by how the canary's share rises with its weight, whatever the request rate does. At a
+ * high weight, the two give the canary very different shares of the responses.
+ */
+export const scoreHangsByShare = (windows: readonly ShareWindow[]): number =>
+  fitModel(windows, withHangs, PERCENTS) - fitModel(windows, withBypass, PERCENTS);
+
+/** The responses of both versions in a period, and the requests that they would be if the canary's shortfall hangs. */
+export interface ServiceTotal {
+  readonly durationMs: Ms;
+  readonly responses: number;
+  readonly requests: number;
+}
+
+/** Each response of the canary stands for at most `hangsPerResponse` requests that hang. */
+export const toServiceTotal = (window: ShareWindow, hangsPerResponse = Infinity): ServiceTotal => {
+  const { ms, canary, stable } = window;
+  const hangs = Math.min(countDueResponses(window) - canary, hangsPerResponse * Math.max(1, canary));
+  return { durationMs: ms, responses: canary + stable, requests: canary + stable + Math.max(0, hangs) };
+};
+
+/**
+ * Scores hangs against a bypass by the service's totals. With a bypass, the rate of responses is constant. With hangs,
+ * the rate of requests is constant instead.
+ */
+export const scoreHangsByTotals = (totals: readonly ServiceTotal[], withoutCanary: ServiceRate | null): number => {
+  const before = withoutCanary === null ? [] : [{ ...withoutCanary, responses: withoutCanary.requests }];
+  const periods = [...before, ...totals].filter(({ responses }) => responses > 0);
+  const getAnsweredShare = ({ responses, requests }: ServiceTotal): number => responses / requests;
+
+  const totalMs = sumBy(periods, ({ durationMs }) => durationMs);
+  const meanAnsweredShare = sumBy(periods, (period) => period.durationMs * getAnsweredShare(period)) / totalMs;
+  const logOdds = sumBy(periods, (period) => period.responses * Math.log(getAnsweredShare(period) / meanAnsweredShare));
+  return logOdds / (withoutCanary?.dispersion ?? 1);
+};

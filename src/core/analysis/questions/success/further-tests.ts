@@ -1,0 +1,123 @@
+// Finds failures that the comparison of the versions' error rates cannot prove, or does not count.
+
+import type { CountsByVersion, Evidence, RequestCounts } from '../../../../base/model/evidence.ts';
+import type { UnsharedLogErrors } from '../../../../base/model/logs.ts';
+import type { MetricVerdict } from '../../../../base/model/metric.ts';
+import { formatDuration, formatRate } from '../../../../base/util/format.ts';
+import type { Ms } from '../../../../base/util/units.ts';
+import { toStreamCountName } from '../../counting/service-counts.ts';
+import type { EvidenceSettings } from '../../statistics/evidence.ts';
+import {
+  addRequestCounts,
+  buildSimpleSettings,
+  computeEvidenceScore,
+  computeFailureRatio,
+  scoreTotals,
+} from '../../statistics/evidence.ts';
+import { hasFailureRatioRisen, scoreHigherRate, toFailureRate } from '../../statistics/poisson.ts';
+import type { StepProgress } from '../answer.ts';
+import { buildFailure, holdForEvidence } from '../answer.ts';
+import { formatEvidenceScore, formatFailureRates } from '../verdict-text.ts';
+
+/** These tests add to the false positives of the main comparison, so their scores count only for this part. */
+const FURTHER_TEST_WEIGHT = 1 / 3;
+
+const formatScore = (score: number, { rollbackOdds }: StepProgress): string =>
+  `Evidence score ${formatEvidenceScore(score)}; rollback threshold ${rollbackOdds}`;
+
+export interface HistoryCounts {
+  /** The evidence of this rollout, with the settings of its test. */
+  readonly evidence: Evidence;
+  readonly settings: EvidenceSettings;
+  /** Stable's requests before the rollout. */
+  readonly history: RequestCounts;
+  readonly historyMs: Ms;
+  /** The rates of this rollout, as the report shows them. */
+  readonly ratesText: string;
+  readonly minFailures: number;
+}
+
+/** The requests of this rollout alone must have this score, so that the history is never the whole evidence. */
+const MIN_SCORE_WITHOUT_HISTORY = 1.5;
+
+/**
+ * Compares the error rate with stable's history too. With little traffic and a high weight, stable has too few requests
+ * to show that it does not fail. An incident may have begun since the history ended, so a finding is always a doubt.
+ */
+export const answerAgainstHistory = (counts: HistoryCounts, progress: StepProgress): MetricVerdict | null => {
+  const { evidence, settings, history } = counts;
+  if (hasFailureRatioRisen(evidence.reference, history)) return null;
+  const [canary, stable] = [evidence.subject, addRequestCounts(history, evidence.reference)];
+  const evidenceScore = FURTHER_TEST_WEIGHT * scoreTotals(canary, stable, settings);
+  const scoreWithoutHistory = computeEvidenceScore(evidence, settings);
+  if (evidenceScore < progress.holdOdds || scoreWithoutHistory < 1) return null;
+
+  const past = `In the ${formatDuration(counts.historyMs)} before the rollout, stable failed ${formatRate(history.failures, history.requests)}`;
+  const explanation = `${counts.ratesText}. ${past}. ${formatScore(evidenceScore, progress)}`;
+  const isConclusive =
+    evidenceScore >= progress.rollbackOdds &&
+    scoreWithoutHistory >= MIN_SCORE_WITHOUT_HISTORY &&
+    canary.failures >= counts.minFailures;
+  // The main comparison needs no recheck, so it has until the end of the step.
+  if (!isConclusive || !progress.isOver) {
+    const holdText = `${explanation}. The weight is held until the evidence is conclusive and the step is over`;
+    return holdForEvidence(holdText, progress, evidenceScore);
+  }
+  // If the new version is not the cause, the whole service fails as often as the canary has.
+  const levels = { degradedLevel: computeFailureRatio(canary), healthyLevel: computeFailureRatio(stable) };
+  const recheckCause = { signal: 'errors', countKind: toStreamCountName(0), route: null, ...levels } as const;
+  return { kind: 'failed', evidenceScore, explanation, recheckCause };
+};
+
+/** The canary may have this multiple of stable's 5xx responses that `failures` does not count. */
+const UNCOUNTED_ERROR_TOLERANCE = 2;
+
+export interface ErrorLimits {
+  readonly minFailures: number;
+  readonly floor: number | null;
+  readonly dispersion: number;
+}
+
+/** Compares the 5xx responses that the team's `failures` selector misses. */
+export const answerUncountedErrors = (
+  { canary, stable }: CountsByVersion,
+  { minFailures, floor, dispersion }: ErrorLimits,
+  progress: StepProgress,
+): MetricVerdict | null => {
+  if (canary.failures < minFailures || canary.failures <= (floor ?? 0) * canary.requests) return null;
+  const settings = buildSimpleSettings(UNCOUNTED_ERROR_TOLERANCE, dispersion);
+  const evidenceScore = FURTHER_TEST_WEIGHT * scoreTotals(canary, stable, settings);
+  if (evidenceScore < progress.holdOdds) return null;
+  const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. ${formatScore(evidenceScore, progress)}. Check the \`failures\` selector`;
+  if (evidenceScore >= progress.rollbackOdds) return { kind: 'failed', evidenceScore, explanation };
+  return holdForEvidence(explanation, progress, evidenceScore);
+};
+
+/** Clients give up on the canary if it has this share of such requests, and clearly this multiple of stable's. */
+const CLIENT_ABORTS = { minShare: 0.01, factor: 3, logOdds: Math.log(1_000) } as const;
+
+/** A router counts a request that hangs when its client gives up, with a status that a query for 5xx takes for a success. */
+export const answerClientAborts = ({ canary, stable }: CountsByVersion, minFailures: number): MetricVerdict | null => {
+  if (canary.failures < Math.max(minFailures, CLIENT_ABORTS.minShare * canary.requests)) return null;
+  const logOdds = scoreHigherRate(toFailureRate(canary), toFailureRate(stable), CLIENT_ABORTS.factor);
+  if (logOdds < CLIENT_ABORTS.logOdds) return null;
+  return buildFailure('unanswered', `clients gave up before the response: ${formatFailureRates({ canary, stable })}`);
+};
+
+/** Health probes that were not subtracted look like successes, so this many still count as none. */
+const MAX_STRAY_PROBES = 3;
+
+/** True if stable mostly succeeds and the canary hardly ever does, however few requests that rests on. */
+export const hasHardlyAnySuccess = ({ canary, stable }: CountsByVersion): boolean => {
+  const successes = canary.requests - canary.failures;
+  return successes <= MAX_STRAY_PROBES && canary.failures > 5 * successes && 2 * stable.failures < stable.requests;
+};
+
+/** Fewer new errors than this may come from one lost connection. */
+const MIN_NEW_LOG_ERRORS = 20;
+/** One failure may be logged this often, by several layers. */
+const MAX_LOG_ERRORS_PER_FAILURE = 3;
+
+/** True if the canary logs new errors that no counted failure explains, and that are not stable's in other words. */
+export const hasUncountedLogErrors = (errors: UnsharedLogErrors, countedFailures: number): boolean =>
+  errors.canary >= MIN_NEW_LOG_ERRORS + MAX_LOG_ERRORS_PER_FAILURE * Math.max(countedFailures, errors.stable);

@@ -1,0 +1,237 @@
+// Asks whether the canary answered its share. This file chooses the counts, and questions/share/ judges them.
+
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import { areCountsComplete } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { canAnswer, isDetectingHangs, isFromPreset } from '../../../base/model/planned-metric.ts';
+import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { wereClientsSplitForStep } from '../../../base/model/sticky-round.ts';
+import { isWorker } from '../../../base/model/worker.ts';
+import { sumBy } from '../../../base/util/sums.ts';
+import { ALL_TRAFFIC } from '../../../base/util/units.ts';
+import { findRateInHistory, getMetricCalibration } from '../counting/calibration.ts';
+import type { WeightedStepTraffic } from '../counting/expected-requests.ts';
+import { attachStepWeights, countExpectedRequests, listWatchedWindows } from '../counting/expected-requests.ts';
+import { groupByPod } from '../counting/intervals.ts';
+import { countAllRequests } from '../counting/service-counts.ts';
+import { canRunControl } from '../experiments/plan-control.ts';
+import type { StepProgress } from '../questions/answer.ts';
+import { pickWorstAnswer } from '../questions/answer.ts';
+import { scoreHangsByTotals, toServiceTotal } from '../questions/share/hang-or-bypass.ts';
+import type { PodWork, RecentPodWork } from '../questions/share/jobs.ts';
+import { answerShareOfJobs, answerStoppedPods } from '../questions/share/jobs.ts';
+import type { ServiceRate, ShareWindow, Split } from '../questions/share/share-counts.ts';
+import { MIN_EXPECTED_REQUESTS } from '../questions/share/share-counts.ts';
+import type { ShortfallCounts } from '../questions/share/shortfall.ts';
+import { answerShortfall } from '../questions/share/shortfall.ts';
+import type { IdleLimits } from '../questions/share/silence.ts';
+import {
+  answerIdleSessions,
+  answerOnlyProbes,
+  answerSilentPeriod,
+  findSilentPeriod,
+  type SilentPeriod,
+} from '../questions/share/silence.ts';
+import { findExplainingRecheck } from '../windows/rechecks.ts';
+import type { Check } from './check.ts';
+import { getStepProgress } from './check.ts';
+import { askShareAtFullLoad } from './full-load.ts';
+import { askWhetherFallingCountersShowUsers, isOutcounted } from './other-sources.ts';
+
+/** The question needs counts of all requests, so a source that another one has outcounted cannot answer it. */
+export const askShare: Check = (rollout, spec, metric) => {
+  if (!canAnswer(spec, 'share') || isOutcounted(rollout, spec, metric)) return null;
+  if (!areCountsComplete(metric)) return askWhetherFallingCountersShowUsers(rollout, spec, metric);
+  const progress = getStepProgress(rollout);
+  const source = { rollout, spec, metric, progress, split: getSplit(rollout, spec) };
+  return pickWorstAnswer(
+    askShortfall(source),
+    askSilence(source),
+    askOnlyProbes(source),
+    askJobs(source),
+    askShareAtFullLoad(rollout, spec, metric),
+  );
+};
+
+/** One metric's counts, with the rollout that they belong to. */
+interface ShareSource {
+  readonly rollout: Rollout;
+  readonly spec: PlannedCounter;
+  readonly metric: MetricState;
+  readonly progress: StepProgress;
+  readonly split: Split;
+}
+
+const getSplit = ({ plan }: Rollout, { work }: PlannedCounter): Split => {
+  if (work === 'jobs' || isWorker(plan)) return 'queue';
+  if (hasStickySessions(plan.target)) return 'sessions';
+  return plan.capabilities.splitUnit === 'pods' ? 'connections' : 'requests';
+};
+
+const findCurrentWindow = ({ plan, record }: Rollout, { traffic }: MetricState): WeightedStepTraffic | undefined =>
+  attachStepWeights(traffic, plan).find(({ step }) => step === record.steps.length - 1);
+
+/** Returns the share of the requests that take the route, if a control of this rollout has measured it. */
+const findControlRoutedShare = ({ analysis: { rechecks = [] } }: Rollout): number | undefined =>
+  rechecks.findLast(({ control }) => control?.routedShare !== undefined)?.control?.routedShare;
+
+/** Both versions' responses in the scrapes since the weight was verified, scaled to the canary's time. */
+const countWholeScrapes = ({ share, shareMs }: MetricState, weight: number): ShareWindow | null => {
+  if (shareMs.canary === 0 || shareMs.stable === 0 || weight <= 0 || weight >= 1) return null;
+  const stable = (share.stable * shareMs.canary) / shareMs.stable;
+  return { weight, ms: shareMs.canary, canary: share.canary, stable, canaryPodMs: 0 };
+};
+
+/**
+ * Direct scrapes see a new pod before its first probes, so up to two of its users are subtracted for each probe, and
+ * for Prometheus's scrape. With little traffic, that alone would look like a shortfall.
+ */
+const countUsersMistakenForProbes = ({ plan, step }: Rollout, { signals }: PlannedCounter): number => {
+  if (signals === undefined || (signals.directScrape === undefined && signals.scrapeCounting !== 'maybe')) return 0;
+  return 2 * (signals.probes.length + 1) * (plan.steps[step]?.canaryReplicas ?? 1);
+};
+
+/** Returns the service's rate in a recheck in which its total stayed low, or else in its history. */
+const findRateWithoutCanary = (rollout: Rollout, name: string): ServiceRate | null => {
+  const history = getMetricCalibration(rollout.plan.analysis, name).traffic ?? null;
+  const baseline = findExplainingRecheck(rollout, name, 'unanswered')?.baseline;
+  if (baseline == null) return history;
+  return { requests: countAllRequests(baseline.counts), durationMs: baseline.ms, dispersion: history?.dispersion ?? 1 };
+};
+
+const askShortfall = ({ rollout, spec, metric, progress, split }: ShareSource): MetricVerdict | null => {
+  // A good version may count the requests of some routes under others.
+  if (split === 'queue' || !isDetectingHangs(spec) || selectsSomeRoutes(spec)) return null;
+  const { plan, record, traffic } = rollout;
+
+  // The last release's share excuses nothing, because the clients that bypassed the route may have gone.
+  const routedShare = findControlRoutedShare(rollout);
+  const weight = (traffic.desired.canary / ALL_TRAFFIC) * (routedShare ?? 1);
+  // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
+  const since = findExplainingRecheck(rollout, metric.name, 'unanswered')?.startedAt ?? 0;
+  const windows = listWatchedWindows(rollout, metric.traffic, routedShare).filter(
+    ({ step }) => (record.steps[step]?.startedAt ?? 0) >= since,
+  );
+  const counts: ShortfallCounts = {
+    split,
+    windows,
+    withoutCanary: findRateWithoutCanary(rollout, metric.name),
+    weight,
+    msAtWeight: findCurrentWindow(rollout, metric)?.ms ?? 0,
+    wholeScrapes: split === 'requests' ? countWholeScrapes(metric, weight) : null,
+    scrapeMs: plan.timings.counterIntervalMs,
+    mistakenForProbes: countUsersMistakenForProbes(rollout, spec),
+    canRunControl: routedShare === undefined && canRunControl(rollout, spec, 'missing-responses'),
+  };
+  const answer = answerShortfall(counts, progress);
+  // After the steps, the windows no longer grow, so a hold could not settle anything.
+  return answer?.kind === 'held' && rollout.phase !== 'progressing' ? null : answer;
+};
+
+/**
+ * A good canary may get no work, because clients keep their connections or bypass the route. `on-no-data: ignore` on
+ * the team's own counter accepts that without a router. An added source needs a fall of the service's total too.
+ */
+const isSilentPeriodAccepted = (
+  { rollout, spec }: ShareSource,
+  { hasAnswered }: Pick<SilentPeriod, 'hasAnswered'>,
+): boolean => {
+  const isSplitByPods = rollout.plan.capabilities.splitUnit === 'pods';
+  // Without a router, a connection may also come to the canary and leave it again.
+  if (spec.origin === 'added') return !hasAnswered || isSplitByPods;
+  return !hasAnswered && isSplitByPods && !isFromPreset(spec) && spec.onNoData === 'ignore';
+};
+
+/**
+ * An idle canary fails after this share of the step's interval, or after `no-data-timeout` if that is shorter. The wait
+ * gives a router time to apply a confirmed weight, and clients time to open new connections.
+ */
+const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
+
+const getIdleLimits = ({ rollout: { plan }, spec, metric, split }: ShareSource): IdleLimits => {
+  const { noDataTimeoutMs, counterIntervalMs } = plan.timings;
+  const suspectMs = 2 * (spec.provider?.bucketMs ?? counterIntervalMs);
+  // One job may take long, and stable does the others meanwhile.
+  if (split === 'queue') return { suspectMs, maxMs: Math.max(suspectMs, noDataTimeoutMs) };
+  const intervalMs = plan.steps[metric.traffic?.countsByStep.at(-1)?.step ?? 0]?.intervalMs ?? 0;
+  const maxMs = Math.min(MIN_IDLE_SHARE_OF_INTERVAL * intervalMs, noDataTimeoutMs);
+  return { suspectMs, maxMs: spec.work === 'requests' ? maxMs : Math.max(suspectMs, maxMs) };
+};
+
+/**
+ * With sticky sessions, an idle canary rises to at least this weight before it is held. With `sticky` and the default
+ * weights, even three clients all stay on stable until then in only 4% of releases.
+ */
+const MIN_STICKY_HOLD_WEIGHT = ALL_TRAFFIC / 2;
+
+const shouldHaveStickyClients = ({ plan, record: { steps } }: Rollout): boolean => {
+  if (steps.length >= plan.steps.length) return true;
+  // A route's own cookie is never replaced, so there is no new split of the clients to wait for.
+  const awaitsSplit = plan.target.sticky !== undefined && !wereClientsSplitForStep(steps);
+  return (steps.at(-1)?.weight ?? 0) >= MIN_STICKY_HOLD_WEIGHT && !awaitsSplit;
+};
+
+const askSilence = (source: ShareSource): MetricVerdict | null => {
+  const { rollout, spec, metric, progress, split } = source;
+  if (metric.traffic === undefined) return null;
+  const probesPerMs = sumBy(spec.signals?.probes ?? [], (probe) => (probe.isStartup ? 0 : 1 / probe.intervalMs));
+  const idle = findSilentPeriod(attachStepWeights(metric.traffic, rollout.plan), metric.traffic.silence, probesPerMs);
+  if (idle === null || isSilentPeriodAccepted(source, idle)) return null;
+
+  const limits = getIdleLimits(source);
+  if (split !== 'sessions') return answerSilentPeriod(split, idle, limits, progress);
+  if (idle.ms < limits.maxMs || !shouldHaveStickyClients(rollout)) return null;
+  return answerIdleSessions(idle, findCurrentWindow(rollout, metric)?.ms ?? 0, rollout.plan.timings.noDataTimeoutMs);
+};
+
+const askOnlyProbes = ({ rollout, spec, metric, progress, split }: ShareSource): MetricVerdict | null => {
+  const { plan } = rollout;
+  // Generated load and testers also send requests that do not follow the weight.
+  const hasOnlyUsers = plan.load === undefined && plan.target.preview === undefined;
+  const followsWeight = split === 'requests' && plan.target.routeAffinity === undefined && hasOnlyUsers;
+  if (!followsWeight || spec.onNoData === 'ignore') return null;
+  const windows = attachStepWeights(metric.traffic, plan);
+  if ((windows.at(-1)?.ms ?? 0) < 2 * plan.timings.counterIntervalMs) return null;
+  // A good version may do much less of any other work than requests.
+  return answerOnlyProbes(windows, { ...progress, isLastStep: progress.isLastStep && spec.work === 'requests' });
+};
+
+/** A pod with fewer recent scrapes than this may be in the middle of one long job. */
+const MIN_SCRAPES_OF_STOPPED_POD = 3;
+
+const listRecentPodWork = ({ observation }: Rollout, { recentScrapes, podAges }: MetricState): RecentPodWork => {
+  const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
+  const toPodWork = (scrapes: readonly ScrapeReading[]): PodWork => ({
+    jobs: sumBy(scrapes, ({ requests }) => requests),
+    ms: sumBy(scrapes, ({ from, to }) => to - from),
+  });
+  const hasWorked = (pod: string): boolean =>
+    Object.hasOwn(observation?.canary?.restartFingerprints ?? {}, pod) &&
+    Object.hasOwn(podAges?.progressByPod ?? {}, pod);
+  const workers = groupByPod(canary).filter(
+    (scrapes) => scrapes.length >= MIN_SCRAPES_OF_STOPPED_POD && hasWorked(scrapes[0]?.pod ?? ''),
+  );
+  return { canary: workers.map(toPodWork), stable: groupByPod(stable).map(toPodWork) };
+};
+
+const askJobs = (source: ShareSource): MetricVerdict | null => {
+  const { rollout, spec, metric, progress } = source;
+  const window = findCurrentWindow(rollout, metric);
+  if (spec.work !== 'jobs' || window === undefined) return null;
+  const hasWorked = countExpectedRequests(metric.traffic, rollout.plan).answered >= MIN_EXPECTED_REQUESTS;
+  if (isSilentPeriodAccepted(source, { hasAnswered: hasWorked })) return null;
+  return pickWorstAnswer(
+    answerShareOfJobs(window, progress),
+    spec.provider === undefined ? answerStoppedPods(listRecentPodWork(rollout, metric), progress) : null,
+  );
+};
+
+/** True if the requests that the canary lacks are more likely missing from the service's total than served by stable. */
+export const seemsTotalLower = (rollout: Rollout, { name, traffic }: MetricState): boolean => {
+  const windows = attachStepWeights(traffic, rollout.plan, findControlRoutedShare(rollout));
+  const totals = windows.map((window) => toServiceTotal(window));
+  return scoreHangsByTotals(totals, findRateInHistory(rollout.plan.analysis, name)) > 0;
+};

@@ -1,0 +1,145 @@
+// Asks whether the canary is as successful as stable, beyond the comparison of their error rates. This file chooses the
+// counts, and questions/success/ judges them.
+
+import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
+import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import { isCountingResponses } from '../../../base/model/planned-metric.ts';
+import { sumMatchingCounts } from '../../../base/model/readings.ts';
+import { formatProbeCondition, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { isAbandonedStatus } from '../../../base/promql/statuses.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
+import { usesStableBaseline } from '../counting/baseline.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
+import { countUnsuccessfulResponses } from '../counting/service-counts.ts';
+import { canRecheckMetric } from '../experiments/doubt.ts';
+import { buildFailure, buildVerdict, pickWorstAnswer } from '../questions/answer.ts';
+import { countRequestsSinceStep, describePartOfStep, selectCountedResponses } from '../questions/counted-requests.ts';
+import { toShareOfRequests } from '../questions/success/client-errors.ts';
+import type { HistoryCounts } from '../questions/success/further-tests.ts';
+import {
+  answerAgainstHistory,
+  answerClientAborts,
+  answerUncountedErrors,
+  hasHardlyAnySuccess,
+} from '../questions/success/further-tests.ts';
+import { findWorstRoute, formatRouteErrorRates } from '../questions/success/route-errors.ts';
+import { formatFailureRates } from '../questions/verdict-text.ts';
+import { getCurrentDispersion } from '../service/dispersion-learning.ts';
+import { sanitiseCounts, ZERO_COUNTS } from '../statistics/evidence.ts';
+import { countAnalysedSteps } from '../windows/comparing.ts';
+import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
+import { findExplainingRecheck, getLastRecheckEnd } from '../windows/rechecks.ts';
+import type { Check } from './check.ts';
+import { getStepProgress } from './check.ts';
+
+export const askSuccess: Check = (rollout, spec, metric) =>
+  pickWorstAnswer(
+    askAgainstHistory(rollout, spec, metric),
+    askUncountedErrors(rollout, spec, metric),
+    askClientAborts(rollout, spec, metric),
+    askAnySuccess(rollout, spec, metric),
+  );
+
+/** Formats the rates that the evidence rests on. A recheck may have started the evidence again. */
+const describeComparedRates = (rollout: Rollout, metric: MetricState, stream: EvidenceStream): string => {
+  const step = rollout.record.steps.length - 1;
+  const firstStep = stream.totalsBeforeStep[0]?.step ?? 0;
+  const counts = countRequestsSinceStep(stream, firstStep) ?? toReportedCountsByVersion(stream.total);
+  const rates = formatFailureRates(counts);
+  if (firstStep > 0 && getLastRecheckEnd(rollout) > 0) return `${rates} since the recheck`;
+  return step > 0 ? `${rates} over all steps` : `${rates}${describePartOfStep(counts, metric.step, step)}`;
+};
+
+const askAgainstHistory: Check = (rollout, spec, metric) => {
+  const { plan, record, phase } = rollout;
+  if (spec.kind !== 'counted' || spec.judge !== 'comparison' || !canRecheckMetric(rollout, spec)) return null;
+  // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
+  if (hasStickySessions(plan.target) || findExplainingRecheck(rollout, spec.name, 'errors')) return null;
+  const calibration = {
+    ...getMetricCalibration(plan.analysis, spec.name),
+    dispersion: getCurrentDispersion(rollout, metric),
+  };
+  const { history } = calibration;
+  const [stream] = metric.streams;
+  if (history === null || stream === undefined) return null;
+
+  const requests = (history.requestsPerSecond * history.durationMs) / 1000;
+  const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, 'canary'), null);
+  const counts: HistoryCounts = {
+    evidence: stream.evidence,
+    settings: { ...settings, ceiling: null },
+    history: { requests, failures: history.failureRatio * requests },
+    historyMs: history.durationMs,
+    ratesText: describeComparedRates(rollout, metric, stream),
+    minFailures: plan.analysis.minFailures,
+  };
+  // The step's record also says so while the canary scales up for the next step.
+  const { heldMs = 0, intervalMs = 0 } = record.steps.at(-1) ?? {};
+  const isOver = phase !== 'progressing' || heldMs >= intervalMs;
+  return answerAgainstHistory(counts, { ...getStepProgress(rollout), isOver });
+};
+
+const askUncountedErrors: Check = (rollout, spec, { uncountedErrors, total }) => {
+  if (uncountedErrors === undefined) return null;
+  const countErrors = (version: VersionRole): RequestCounts => {
+    const { errors, countedFailures } = uncountedErrors[version];
+    return sanitiseCounts({ requests: total[version].requests, failures: errors - countedFailures });
+  };
+  const { analysis } = rollout.plan;
+  const { dispersion } = getMetricCalibration(analysis, spec.name);
+  return answerUncountedErrors(
+    { canary: countErrors('canary'), stable: countErrors('stable') },
+    { minFailures: analysis.minFailures, floor: spec.floor, dispersion },
+    getStepProgress(rollout),
+  );
+};
+
+const askClientAborts: Check = ({ plan }, spec, { counts }) => {
+  // A preset has these requests in its error rate, unless it took over a threshold that was not meant for them.
+  const isInErrorRate = spec.origin === 'preset' || (spec.origin === 'added' && spec.floor === null);
+  if (isInErrorRate || !isPresetCheckEnabled(spec.signals, 'unanswered')) return null;
+  const aborts = selectCountedResponses(counts, (each) =>
+    toShareOfRequests(each, sumMatchingCounts(each, isAbandonedStatus)),
+  );
+  return answerClientAborts(aborts, plan.analysis.minFailures);
+};
+
+/** Prevents a pass if hardly any canary request succeeded, even with too few requests for a statistical test. */
+const askAnySuccess: Check = (rollout, spec, { counts, total }) => {
+  const hasStatuses = isCountingResponses(spec) && isPresetCheckEnabled(spec.signals, 'client-errors');
+  if (spec.kind !== 'counted' || (!hasStatuses && spec.judge !== 'comparison')) return null;
+  const unsuccessful = hasStatuses
+    ? selectCountedResponses(counts, (each) => toShareOfRequests(each, countUnsuccessfulResponses(each, null)))
+    : toReportedCountsByVersion(total);
+  if (!hasHardlyAnySuccess(unsuccessful)) return null;
+  const explanation = `hardly any request to the canary succeeded${formatProbeCondition({ total })}. ${hasStatuses ? '3xx, 4xx and 5xx' : 'Failures'}: ${formatFailureRates(unsuccessful)}`;
+  // After a selector switch all users are on the canary, and no bot or incident leaves them without any success.
+  const isClear =
+    hasStatuses &&
+    usesStableBaseline(rollout, spec) &&
+    unsuccessful.canary.requests >= rollout.plan.analysis.minRequests;
+  return isClear ? buildFailure('client-errors', explanation) : buildVerdict('pending', explanation);
+};
+
+/**
+ * Adds the route with the most evidence of a regression to a failed error rate. The route must have at most half of the
+ * canary's requests, and at least three times its overall error rate.
+ */
+export const withWorstRoute = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  verdict: MetricVerdict,
+): MetricVerdict => {
+  if (verdict.kind !== 'failed' || verdict.cause || !isPresetCheckEnabled(spec.signals, 'per-route')) return verdict;
+  const worst = findWorstRoute(metric.responsesByStep ?? [], getCurrentDispersion(rollout, metric));
+  const all = metric.streams[0]?.evidence.subject ?? ZERO_COUNTS;
+  if (worst === null || worst.canary.failures <= 1 || 2 * worst.canary.requests > all.requests) return verdict;
+  if (worst.canary.failures * all.requests < 3 * all.failures * worst.canary.requests) return verdict;
+  const explanation = `${verdict.explanation}. Error rate ${formatRouteErrorRates(metric.counts, worst.route)}`;
+  return { ...verdict, explanation, namesRoute: true };
+};
