@@ -12,14 +12,7 @@ export const formatLogsOnlySuffix = ({ plan }: Rollout): string =>
   plan.metrics.length === 0 && plan.load === undefined ? ' · no request metrics, only logs' : '';
 
 const CONCERN_TEXTS: Readonly<Record<Exclude<Concern['kind'], 'stable-broken'>, string>> = {
-  'uncounted-errors': 'it logs errors that the metrics do not count',
-  'low-share': 'the canary did less than its share of the work',
-  'silent-pods': 'some canary pods went silent',
-  'unreliable-counters': 'its counters do not show that it served users',
-  'stable-degrades': "stable's errors rose with the weight",
   'route-vanished': 'a route lost its traffic',
-  'did-not-return': 'it had a short problem at full load',
-  slower: 'the new version may be slower',
   'weak-evidence': 'too little evidence to rule out errors',
   'late-errors': 'errors rose after stable was updated',
   'stable-slow': 'the updated stable was slow',

@@ -153,7 +153,7 @@ for (const [name, outcomes] of versions) {
     `\n${name}: ${asExpected.length} of ${decidable.length} releases ended as expected, not counting known limits\n`,
   );
   const good = outcomes.filter((outcome) => getExpectedStatus(outcome) === 'promoted');
-  const warned = good.filter(({ hasBlindMetricsWarning }) => hasBlindMetricsWarning);
-  process.stdout.write(`${name}: ${warned.length} of ${good.length} good releases were warned of blind metrics\n`);
+  const warned = good.filter(({ hasHeadlineWarning }) => hasHeadlineWarning);
+  process.stdout.write(`${name}: ${warned.length} of ${good.length} good releases had a warning in the headline\n`);
   process.stdout.write(`${name}: ${formatHarmFaults(outcomes)}\n`);
 }

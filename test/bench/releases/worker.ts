@@ -28,7 +28,7 @@ export interface BenchReleaseOutcome extends BenchReleaseTask {
   readonly harmed: number;
   /** What the audit of harm found. It is empty unless a harmful version was promoted, and no limit is named. */
   readonly harmFaults: readonly string[];
-  readonly hasBlindMetricsWarning: boolean;
+  readonly hasHeadlineWarning: boolean;
   readonly summary: string;
 }
 
@@ -77,7 +77,7 @@ process.on('message', async (task: BenchReleaseTask) => {
     seconds,
     harmed,
     harmFaults,
-    hasBlindMetricsWarning: run.stdout.includes('Metrics may be blind'),
+    hasHeadlineWarning: /^.*⚠️/.test(run.summary),
     summary: run.summary,
   };
   process.send?.(outcome);

@@ -94,6 +94,23 @@ const withQuality = (metric: UnknownRecord): UnknownRecord => {
   return { ...metric, quality: { canary: toQuality('hasCounterDrop'), stable: toQuality('hasStableCounterDrop') } };
 };
 
+/** The questions now decide these doubts. Their texts stay among the rollout's warnings. */
+const REMOVED_CONCERNS: readonly unknown[] = [
+  'uncounted-errors',
+  'low-share',
+  'silent-pods',
+  'unreliable-counters',
+  'stable-degrades',
+  'slower',
+  'did-not-return',
+];
+
+const withoutRemovedConcerns = (analysis: UnknownRecord): UnknownRecord => {
+  if (analysis['concerns'] === undefined) return analysis;
+  const concerns = asRecordArray(analysis['concerns']).filter(({ kind }) => !REMOVED_CONCERNS.includes(kind));
+  return { ...analysis, concerns };
+};
+
 const EVIDENCE_EDITS: readonly JsonEdit[] = [
   ['', ({ ceiling, ...evidence }) => ({ ...evidence, ceilingLogRatios: asRecord(ceiling)['subject'] })],
   ['starts', addDefaults({ riskDifference: { weight: 0, sum: 0 } })],
@@ -123,6 +140,7 @@ const ROLLOUT_EDITS: readonly JsonEdit[] = [
   ['plan.target.wholeRelease', addDefaults({ fieldOwners: {} })],
   ['stage', addDefaults({ wasPolled: false })],
   ['record', addDefaults({ weightChanges: [], findings: [] })],
+  ['analysis', withoutRemovedConcerns],
   ['analysis.metrics', withTotalsBeforeSteps],
   ['analysis.metrics', withQuality],
   ['analysis.metrics.degraded', addDefaults({ canary: 'degraded' })],

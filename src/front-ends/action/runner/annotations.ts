@@ -3,7 +3,6 @@ import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import { type Finding, formatFindingLine, withRuleId } from '../../../base/findings/finding.ts';
 import { hasConfigPosition } from '../../../base/findings/position.ts';
 import { withoutFullStop } from '../../../base/findings/sentence.ts';
-import { isDisagreement } from '../../../base/model/concern.ts';
 import { listMembers } from '../../../base/model/group.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
@@ -48,26 +47,10 @@ export const printOutcomeAnnotations = (outcome: RunOutcome, options: Annotation
       formatWorkflowCommand('warning', toSafeSingleLine(headline, MAX_ANNOTATION_LENGTH), { title: 'Not analysed' }),
     );
   }
-  for (const text of listDisagreements(outcome))
-    print(
-      formatWorkflowCommand('warning', toSafeSingleLine(text, MAX_ANNOTATION_LENGTH), {
-        title: 'Metrics may be blind',
-      }),
-    );
   for (const { message, rule } of listTrafficWarnings(outcome))
     print(formatWarningAnnotation({ message, rule: rule as RuleId }, ''));
   for (const finding of listUnreleasedChangeFindings(outcome))
     print(formatWarningAnnotation(finding, USE_APPLY_ADVICE));
-};
-
-const listDisagreements = (outcome: RunOutcome): readonly string[] => {
-  if (outcome.kind !== 'finished' || isHeadlineAnnotated(outcome)) return [];
-  const members = listMembers(outcome.rollout);
-  return members.flatMap(({ analysis: { concerns = [] }, plan }) =>
-    concerns
-      .filter(isDisagreement)
-      .map(({ text }) => (members.length > 1 ? `${plan.target.deployment}: ${text}` : text)),
-  );
 };
 
 const formatWarningAnnotation = (finding: Pick<Finding, 'message' | 'rule'>, advice: string): string =>
