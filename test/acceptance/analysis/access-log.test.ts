@@ -154,6 +154,14 @@ describe('a busy service whose log is cut off', () => {
   });
 });
 
+test('a version that hangs after 25 requests is rolled back without a router', async () => {
+  const change: Scenario['change'] = (_, { isNew, served }) => (isNew && served > 25 ? hang() : null);
+  const inputs = { interval: '30s' };
+  const { result, summary } = await releaseApp('by pod count', { rps: 8, replicas: 2, change, inputs });
+
+  expect(result.status, summary).toBe('rolled-back');
+});
+
 test.each([1, 2, 3, 4])('a good version with three keep-alive clients is promoted (seed %i)', async (seed) => {
   const app = { rps: 8, replicas: 2, historyMs: 60_000, connections: { count: 3, seconds: 60 } };
   const { result, summary } = await releaseApp('by pod count', app, seed);

@@ -17,6 +17,7 @@ import type { WeightedStepTraffic } from '../counting/expected-requests.ts';
 import { attachStepWeights, countExpectedRequests, listWatchedWindows } from '../counting/expected-requests.ts';
 import { groupByPod } from '../counting/intervals.ts';
 import { countAllRequests } from '../counting/service-counts.ts';
+import { canRecheckMetric } from '../experiments/doubt.ts';
 import { canRunControl } from '../experiments/plan-control.ts';
 import type { StepProgress } from '../questions/answer.ts';
 import { pickWorstAnswer } from '../questions/answer.ts';
@@ -32,6 +33,7 @@ import {
   answerIdleSessions,
   answerOnlyProbes,
   answerSilentPeriod,
+  doubtIdleConnections,
   findSilentPeriod,
   type SilentPeriod,
 } from '../questions/share/silence.ts';
@@ -174,12 +176,23 @@ const shouldHaveStickyClients = ({ plan, record: { steps } }: Rollout): boolean 
   return (steps.at(-1)?.weight ?? 0) >= MIN_STICKY_HOLD_WEIGHT && !awaitsSplit;
 };
 
+/** An added source cannot fail an idle canary by itself, but it can ask for a recheck. */
+const askWhetherIdleCanaryHangs = (source: ShareSource, idle: SilentPeriod): MetricVerdict | null => {
+  const { rollout, spec, metric, split } = source;
+  const window = findCurrentWindow(rollout, metric);
+  if (spec.origin !== 'added' || split !== 'connections' || window === undefined) return null;
+  if (!canRecheckMetric(rollout, spec, 'unanswered') || findExplainingRecheck(rollout, metric.name, 'unanswered'))
+    return null;
+  return idle.ms >= getIdleLimits(source).maxMs ? doubtIdleConnections(idle, window) : null;
+};
+
 const askSilence = (source: ShareSource): MetricVerdict | null => {
   const { rollout, spec, metric, progress, split } = source;
   if (metric.traffic === undefined) return null;
   const probesPerMs = sumBy(spec.signals?.probes ?? [], (probe) => (probe.isStartup ? 0 : 1 / probe.intervalMs));
   const idle = findSilentPeriod(attachStepWeights(metric.traffic, rollout.plan), metric.traffic.silence, probesPerMs);
-  if (idle === null || isSilentPeriodAccepted(source, idle)) return null;
+  if (idle === null) return null;
+  if (isSilentPeriodAccepted(source, idle)) return askWhetherIdleCanaryHangs(source, idle);
 
   const limits = getIdleLimits(source);
   if (split !== 'sessions') return answerSilentPeriod(split, idle, limits, progress);

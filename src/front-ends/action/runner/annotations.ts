@@ -3,7 +3,6 @@ import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import { type Finding, formatFindingLine, withRuleId } from '../../../base/findings/finding.ts';
 import { hasConfigPosition } from '../../../base/findings/position.ts';
 import { withoutFullStop } from '../../../base/findings/sentence.ts';
-import { listMembers } from '../../../base/model/group.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import type { Ms } from '../../../base/util/units.ts';

@@ -4,6 +4,7 @@
 import type { MetricVerdict } from '../../../../base/model/metric.ts';
 import { formatCount, formatDuration, formatWeight } from '../../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
+import { UNANSWERED } from '../../counting/service-counts.ts';
 import { scoreHigherRate, scorePoissonShortfall } from '../../statistics/poisson.ts';
 import { buildFailure, buildVerdict, holdAtEndOfStep, type StepProgress } from '../answer.ts';
 import {
@@ -79,6 +80,15 @@ export const answerSilentPeriod = (
   if (idle.ms >= limits.maxMs) return buildIdleFailure(split, idle);
   return idle.ms >= limits.suspectMs ? holdAtEndOfStep(buildIdleFailure(split, idle), progress) : null;
 };
+
+/**
+ * Returns a doubt for a recheck. Without a router, clients that keep their connections also leave a canary idle. They
+ * are then served by stable, so the service's total only rises at weight 0 if the canary hangs.
+ */
+export const doubtIdleConnections = (idle: SilentPeriod, { weight, stable, ms }: ShareWindow): MetricVerdict => ({
+  ...buildFailure('unanswered', buildIdleFailure('connections', idle).explanation),
+  recheckCause: { ...UNANSWERED, degradedLevel: stable / ms, healthyLevel: stable / ms / (1 - weight) },
+});
 
 /**
  * With sticky sessions, only new clients reach the canary, so it gets all of `timeoutMs`. `msAtWeight` is the time for
