@@ -179,11 +179,10 @@ const shouldHaveStickyClients = ({ plan, record: { steps } }: Rollout): boolean 
 /** An added source cannot fail an idle canary by itself, but it can ask for a recheck. */
 const askWhetherIdleCanaryHangs = (source: ShareSource, idle: SilentPeriod): MetricVerdict | null => {
   const { rollout, spec, metric, split } = source;
-  const window = findCurrentWindow(rollout, metric);
-  if (spec.origin !== 'added' || split !== 'connections' || window === undefined) return null;
-  if (!canRecheckMetric(rollout, spec, 'unanswered') || findExplainingRecheck(rollout, metric.name, 'unanswered'))
-    return null;
-  return idle.ms >= getIdleLimits(source).maxMs ? doubtIdleConnections(idle, window) : null;
+  if (spec.origin !== 'added' || split !== 'connections' || idle.ms < getIdleLimits(source).maxMs) return null;
+  const isExplained = findExplainingRecheck(rollout, metric.name, 'unanswered') !== undefined;
+  if (isExplained || !canRecheckMetric(rollout, spec, 'unanswered')) return null;
+  return doubtIdleConnections(idle, attachStepWeights(metric.traffic, rollout.plan));
 };
 
 const askSilence = (source: ShareSource): MetricVerdict | null => {

@@ -1,9 +1,11 @@
 // A canary can have fewer responses than its weight should yield for two reasons. A request that hangs is nobody's, so
-// it is missing from the service's total. A request that bypasses the route is stable's. Each function here returns a
+// it is missing from the service's total. A request that bypasses the route is stable's. Each score here is a
 // log-likelihood ratio.
 
+import type { Doubt } from '../../../../base/model/recheck.ts';
 import { sumBy } from '../../../../base/util/sums.ts';
 import type { Ms } from '../../../../base/util/units.ts';
+import { UNANSWERED } from '../../counting/service-counts.ts';
 import { countDueResponses, type ServiceRate, type ShareWindow } from './share-counts.ts';
 
 /** Returns the canary's share of the responses, if it gets or answers only `part` of what its weight should send. */
@@ -50,6 +52,13 @@ export const toServiceTotal = (window: ShareWindow, hangsPerResponse = Infinity)
   const hangs = Math.min(countDueResponses(window) - canary, hangsPerResponse * Math.max(1, canary));
   return { durationMs: ms, responses: canary + stable, requests: canary + stable + Math.max(0, hangs) };
 };
+
+/** At weight 0, the service's responses return to its rate of requests if the canary is the cause. */
+export const toHangDoubt = ({ responses, requests, durationMs }: ServiceTotal): Doubt => ({
+  ...UNANSWERED,
+  degradedLevel: responses / durationMs,
+  healthyLevel: requests / durationMs,
+});
 
 /**
  * Scores hangs against a bypass by the service's totals. With a bypass, the rate of responses is constant. With hangs,

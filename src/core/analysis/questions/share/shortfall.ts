@@ -2,10 +2,8 @@
 // that hangs shows no failures, only fewer responses than its weight should yield.
 
 import type { MetricVerdict } from '../../../../base/model/metric.ts';
-import type { Doubt } from '../../../../base/model/recheck.ts';
 import { formatCount, formatRatio } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
-import { UNANSWERED } from '../../counting/service-counts.ts';
 import { scorePoissonShortfall } from '../../statistics/poisson.ts';
 import { MIN_ANSWERED_SHARE } from '../../statistics/tolerances.ts';
 import { buildFailure, holdForEvidence, type StepProgress } from '../answer.ts';
@@ -14,6 +12,7 @@ import {
   scoreHangsByShare,
   scoreHangsByTotals,
   scoreShortfall,
+  toHangDoubt,
   toServiceTotal,
 } from './hang-or-bypass.ts';
 import { type ServiceRate, type ShareWindow, type Split, sumResponses } from './share-counts.ts';
@@ -140,13 +139,6 @@ const describeShortfall = ({ split, windows }: ShortfallCounts, evidence: HangEv
   return `${state}. The service's total fell too, so about ${missing} seem to get no response`;
 };
 
-/** At weight 0, the service's responses return to its rate of requests if the canary is the cause. */
-const toDoubt = ({ responses, requests, durationMs }: ServiceTotal): Doubt => ({
-  ...UNANSWERED,
-  degradedLevel: responses / durationMs,
-  healthyLevel: requests / durationMs,
-});
-
 /**
  * Returns null if the canary has its share, or if its shortfall bypasses the route. Evidence of hangs is a doubt for an
  * experiment. So is a shortfall whose cause the last step has not shown, because no higher weight follows.
@@ -157,7 +149,7 @@ export const answerShortfall = (counts: ShortfallCounts, progress: StepProgress)
   if (evidence === null || evidence.logOdds <= -KNOWN_CAUSE_LOG_ODDS) return null;
 
   const explanation = describeShortfall(counts, evidence);
-  const doubt = { ...buildFailure('unanswered', explanation), recheckCause: toDoubt(evidence.newest) };
+  const doubt = { ...buildFailure('unanswered', explanation), recheckCause: toHangDoubt(evidence.newest) };
   const isMeasured = isWeightMeasured(counts, evidence);
   const canDecideHere = shortfall >= SHORTFALL_LOG_ODDS.likely && canWeightShowHangs(counts, evidence);
   const evidenceScore = HANG_EVIDENCE_WEIGHT * Math.exp(Math.min(MAX_LOG_ODDS, evidence.logOdds));

@@ -3,10 +3,11 @@
 
 import type { MetricVerdict } from '../../../../base/model/metric.ts';
 import { formatCount, formatDuration, formatWeight } from '../../../../base/util/format.ts';
+import { sumBy } from '../../../../base/util/sums.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
-import { UNANSWERED } from '../../counting/service-counts.ts';
 import { scoreHigherRate, scorePoissonShortfall } from '../../statistics/poisson.ts';
 import { buildFailure, buildVerdict, holdAtEndOfStep, type StepProgress } from '../answer.ts';
+import { toHangDoubt, toServiceTotal } from './hang-or-bypass.ts';
 import {
   MIN_EXPECTED_REQUESTS,
   measureShareOfWork,
@@ -81,14 +82,25 @@ export const answerSilentPeriod = (
   return idle.ms >= limits.suspectMs ? holdAtEndOfStep(buildIdleFailure(split, idle), progress) : null;
 };
 
+/** A recheck could not tell a smaller rise of the service's total from chance. A higher weight makes it larger. */
+const MIN_RISE_AT_WEIGHT_0 = 1.25;
+
 /**
- * Returns a doubt for a recheck. Without a router, clients that keep their connections also leave a canary idle. They
- * are then served by stable, so the service's total only rises at weight 0 if the canary hangs.
+ * Returns a doubt for a recheck, or null. Without a router, clients that keep their connections also leave a canary
+ * idle. They are then served by stable, so the service's total only rises at weight 0 if the canary hangs.
  */
-export const doubtIdleConnections = (idle: SilentPeriod, { weight, stable, ms }: ShareWindow): MetricVerdict => ({
-  ...buildFailure('unanswered', buildIdleFailure('connections', idle).explanation),
-  recheckCause: { ...UNANSWERED, degradedLevel: stable / ms, healthyLevel: stable / ms / (1 - weight) },
-});
+export const doubtIdleConnections = (idle: SilentPeriod, windows: readonly ShareWindow[]): MetricVerdict | null => {
+  const getLaterMs = (index: number): Ms => sumBy(windows.slice(index + 1), ({ ms }) => ms);
+  const idleTotals = windows.filter((_, index) => getLaterMs(index) < idle.ms).map((window) => toServiceTotal(window));
+  const total = {
+    durationMs: sumBy(idleTotals, ({ durationMs }) => durationMs),
+    responses: sumBy(idleTotals, ({ responses }) => responses),
+    requests: sumBy(idleTotals, ({ requests }) => requests),
+  };
+  if (total.requests < MIN_RISE_AT_WEIGHT_0 * total.responses) return null;
+  const { explanation } = buildIdleFailure('connections', idle);
+  return { ...buildFailure('unanswered', explanation), recheckCause: toHangDoubt(total) };
+};
 
 /**
  * With sticky sessions, only new clients reach the canary, so it gets all of `timeoutMs`. `msAtWeight` is the time for
