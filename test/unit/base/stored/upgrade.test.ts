@@ -215,6 +215,16 @@ describe('what an earlier version did not save', () => {
   });
 });
 
+test('a doubt that is no concern any more stays among the warnings', () => {
+  const stored = readStoredRollout('8f64e29/paused-at-20');
+  const concerns = ['low-share', 'route-vanished'].map((kind) => ({ kind, text: `text of ${kind}` }));
+  const warnings = concerns.map(({ text }) => text);
+
+  const { analysis, record } = openRollout({ ...stored, concerns, warnings });
+
+  expect([analysis.concerns, record.warnings]).toEqual([[concerns[1]], warnings]);
+});
+
 describe('a state of commit bbafa646', () => {
   const stored = readStoredRollout('bbafa646/dead-while-promoting');
 
