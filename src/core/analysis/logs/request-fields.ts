@@ -172,6 +172,8 @@ const toUnit = (word: string): keyof typeof SECONDS_PER_UNIT => {
 };
 
 const NUMBER_PATTERN = /^\d{1,15}(?:\.\d+)?(?:e-\d+)?$/;
+/** No request takes a day. A larger number is a timestamp, as in `event_time_ms`. */
+const MAX_DURATION_SECONDS = 24 * 3_600;
 
 /** Returns the duration in seconds, from the first field whose unit is known from its value, key or logger. */
 const findDuration = (fields: LogFields): number | null => {
@@ -185,7 +187,9 @@ const findDuration = (fields: LogFields): number | null => {
     const isTimestamp = key === `time${unitInKey}`;
     if (isTimestamp || unitInKey === 'human' || !NUMBER_PATTERN.test(value)) continue;
     const unit = unitInKey === undefined ? findKnownUnit(fields, key, value) : toUnit(unitInKey);
-    if (unit !== null) return Number(value) * SECONDS_PER_UNIT[unit];
+    if (unit === null) continue;
+    const duration = Number(value) * SECONDS_PER_UNIT[unit];
+    if (duration <= MAX_DURATION_SECONDS) return duration;
   }
   return null;
 };

@@ -100,6 +100,11 @@ describe('a line that ends a request', () => {
       0.25,
     ],
     ['JSON with a unit in a key', json({ method: 'GET', path: '/pay', status_code: 500, duration_ms: 250 }), 0.25],
+    [
+      'JSON with a timestamp before the duration',
+      json({ timeInMillis: 1.8e12, method: 'GET', path: '/pay', status: 500, duration_ms: 250 }),
+      0.25,
+    ],
     ['JSON without a unit', json({ method: 'GET', path: '/pay', status: 500, duration: 250, time_ms: 1e12 }), null],
   ])('is read from %s', (_, line, seconds) => {
     expect(readUsers([line])).toMatchObject([
