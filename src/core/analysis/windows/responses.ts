@@ -11,27 +11,43 @@ import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidenc
 /** Only the latest steps are kept, because the state must fit into a ConfigMap however many steps the plan has. */
 const MAX_STORED_STEPS = 10;
 
-/** While the canary has all traffic, its responses are compared with all that stable gave earlier in the rollout. */
+/** Adds a pair of scrapes to a step in which both versions had traffic. Without stable's scrape, it is left out. */
+const addSplitPair = (step: StepResponses, pair: ReadingPair, weight: number): StepResponses | null => {
+  if (pair.reference === null || weight === 1) return null;
+  return {
+    stepIndex: step.stepIndex,
+    canary: addRouteCounts([step.canary, pair.subject.counts]),
+    stable: addRouteCounts([step.stable, pair.reference.counts]),
+    expectedRequests: step.expectedRequests + (pair.totalReferenceRequests * weight) / (1 - weight),
+  };
+};
+
+/** Adds a scrape of the canary at full load. Stable has no traffic then, so all its earlier responses stand in. */
+const addFullLoadPair = (step: StepResponses, pair: ReadingPair, allOfStable: RouteCounts): StepResponses => ({
+  ...step,
+  canary: addRouteCounts([step.canary, pair.subject.counts]),
+  stable: allOfStable,
+});
+
+/** Returns the metric's responses by step, with each pair added to the step in which the canary was scraped. */
 export const addStepResponses = (
   { plan, traffic }: Rollout,
   { responsesByStep = [], counts }: MetricState,
   pairs: readonly ReadingPair[],
 ): readonly StepResponses[] => {
-  const hasAllTraffic = traffic.desired.canary === ALL_TRAFFIC;
   let steps = responsesByStep;
-  for (const { stepIndex, subject, reference, totalReferenceRequests } of pairs) {
+  for (const pair of pairs) {
+    const { stepIndex } = pair;
     const weight = (plan.steps[stepIndex]?.weight ?? 0) / ALL_TRAFFIC;
-    if (!hasAllTraffic && (reference === null || weight === 1)) continue;
-    const dueRequests = hasAllTraffic ? 0 : (totalReferenceRequests * weight) / (1 - weight);
+    // A scrape of the last step may still be waiting for stable's when full load begins.
+    const isOfSplitStep = weight > 0 && weight < 1;
     const existing = steps.find((entry) => entry.stepIndex === stepIndex);
-    const updated = {
-      stepIndex,
-      canary: addRouteCounts([existing?.canary ?? {}, subject.counts]),
-      stable: hasAllTraffic
-        ? (counts?.stable ?? {})
-        : addRouteCounts([existing?.stable ?? {}, reference?.counts ?? {}]),
-      expectedRequests: (existing?.expectedRequests ?? 0) + dueRequests,
-    };
+    const step = existing ?? { stepIndex, canary: {}, stable: {}, expectedRequests: 0 };
+    const updated =
+      traffic.desired.canary === ALL_TRAFFIC && !isOfSplitStep
+        ? addFullLoadPair(step, pair, counts?.stable ?? {})
+        : addSplitPair(step, pair, weight);
+    if (updated === null) continue;
     const otherSteps = steps.filter((entry) => entry !== existing);
     steps = [...otherSteps, updated].sort((a, b) => a.stepIndex - b.stepIndex).slice(-MAX_STORED_STEPS);
   }

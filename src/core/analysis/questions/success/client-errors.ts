@@ -76,23 +76,32 @@ const compareShareOfRequests = (
   return { ...compareResponseCounts(steps, selectCounts, settings), excess };
 };
 
+/** Stable's rate may have begun to rise in the last step, or in the last two. */
+const RECENT_STEP_COUNTS = [1, 2];
+/** The evidence score that the steps must give by themselves before stable's requests are pooled. */
+const MIN_SCORE_TO_POOL = 3;
+
 /**
- * At a high weight, stable has few requests to compare with. If the steps already speak against the canary and stable's
- * rate has not risen, stable's requests from all steps are the reference.
+ * Compares like `compareShareOfRequests`, and may then raise the score. At a high weight, stable has few requests to
+ * compare with, so its requests of all steps are pooled. That is only fair if stable's rate has not risen. The higher
+ * of two scores overstates the evidence by at most a factor of two, which is accepted because a recheck follows.
  */
-const withEarlierSteps: typeof compareShareOfRequests = (steps, count, settings) => {
+const compareWithPooledStable: typeof compareShareOfRequests = (steps, count, settings) => {
   const comparison = compareShareOfRequests(steps, count, settings);
+  // The entry for full load expects no requests, and repeats stable's responses of the other steps.
+  const splitSteps = steps.filter(({ expectedRequests }) => expectedRequests > 0);
+  if (comparison.evidenceScore < MIN_SCORE_TO_POOL || splitSteps.length === 0) return comparison;
+
   const sumStable = (part: readonly StepResponses[]): RequestCounts => {
     const counts = addRouteCounts(part.map(({ stable }) => stable));
-    return { requests: countAllRequests(counts), failures: count(counts) };
+    return toShareOfRequests(counts, count(counts));
   };
-  const { evidenceScore, canary, stable } = comparison;
-  const hasStableChanged = [1, 2].some((last) =>
-    hasFailureRatioRisen(sumStable(steps.slice(-last)), sumStable(steps.slice(0, -last))),
+  const hasStableRisen = RECENT_STEP_COUNTS.some((recent) =>
+    hasFailureRatioRisen(sumStable(splitSteps.slice(-recent)), sumStable(splitSteps.slice(0, -recent))),
   );
-  if (evidenceScore < MIN_ODDS_OF_LOST_SUCCESSES || hasStableChanged) return comparison;
-  const totalsScore = scoreTotals(canary, stable, settings);
-  return { ...comparison, evidenceScore: Math.max(evidenceScore, totalsScore) };
+  if (hasStableRisen) return comparison;
+  const pooledScore = scoreTotals(comparison.canary, sumStable(splitSteps), settings);
+  return { ...comparison, evidenceScore: Math.max(comparison.evidenceScore, pooledScore) };
 };
 
 /**
@@ -105,6 +114,7 @@ const hasLostSuccesses = (steps: readonly StepResponses[], { symptom, excess }: 
   return unsuccessful.evidenceScore >= MIN_ODDS_OF_LOST_SUCCESSES && unsuccessful.excess >= excess / 2;
 };
 
+/** Returns the status that the report names for a symptom, such as `404`. */
 const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string => {
   const countStatus = (status: string): number =>
     sumMatchingCounts(canary, (name, route) => name === status && (symptom.route ?? route) === route);
@@ -114,7 +124,13 @@ const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string =
   return statuses.sort((a, b) => countStatus(b) - countStatus(a))[0] ?? '';
 };
 
-/** Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. */
+/** The report names the narrowest test that has this share of the largest excess. */
+const MIN_SHARE_OF_EXCESS = 0.75;
+
+/**
+ * Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. The
+ * score is the mean over all tests, so that a service with many routes has no more false alarms.
+ */
 export const findClientErrorEvidence = (
   metric: Pick<MetricState, 'responsesByStep' | 'counts' | 'assumedProbeCounts'>,
   { dispersion, byRoute }: { readonly dispersion: number; readonly byRoute: boolean },
@@ -127,12 +143,12 @@ export const findClientErrorEvidence = (
     if (countSymptom(canary, symptom) < MIN_CLIENT_ERRORS) continue;
     const count = (counts: RouteCounts): number => countSymptom(counts, symptom);
     const settings = buildSimpleSettings(CLIENT_ERROR_TOLERANCE, dispersion);
-    const comparison = { ...withEarlierSteps(steps, count, settings), symptom };
+    const comparison = { ...compareWithPooledStable(steps, count, settings), symptom };
     if (comparison.evidenceScore > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
   }
-  // The narrowest test that accounts for most of the excess is reported. Routes come first in the list.
+  // Routes come first in the list, and all client errors together last.
   const maxExcess = Math.max(...comparisons.map(({ excess }) => excess));
-  const finding = comparisons.find(({ excess }) => excess >= 0.75 * maxExcess);
+  const finding = comparisons.find(({ excess }) => excess >= MIN_SHARE_OF_EXCESS * maxExcess);
   if (finding === undefined) return null;
   const { symptom } = finding;
   const where = symptom.route === null ? '' : ` on ${quoteRouteLabel(symptom.route)}`;
