@@ -219,8 +219,7 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
   for (const route of listCountedRoutes(profile)) {
     const requests = getRouteCount(profile, REQUESTS_KEY, route);
     const concurrentMean = getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests;
-    const historyMean =
-      getRouteCount(history, LATENCY_SUM_KEY, route) / Math.max(1, getRouteCount(history, REQUESTS_KEY, route));
+    const historyMean = sumLatency(history, route) / Math.max(1, getRouteCount(history, REQUESTS_KEY, route));
     const allowedMean = MEAN_TEST.tolerance * Math.max(concurrentMean, historyMean);
     if (requests < 1 || !(allowedMean > 0)) continue;
     const ratio = getRouteCount(profile, LATENCY_SUM_KEY, route) / requests / allowedMean;
