@@ -30,7 +30,7 @@ import {
   computeMeanLatency,
   formatLatencyQuantile,
   formatMeanLatency,
-  getUserLatencyCounts,
+  getReportedLatencyCounts,
   RELEVANT_SLOWDOWN,
   wereProbesDisproved,
 } from '../core/analysis/figures.ts';
@@ -202,7 +202,7 @@ const findDecidingLatencyFigure = (rollout: Rollout, state: MetricState): 'mean'
   const lastStep = listStepMetrics(rollout, state.name).at(-1);
   if (reason?.code !== 'metric-failed' || reason.metric !== state.name || reason.cause !== undefined) return null;
   if (lastStep?.latency?.statistic !== 'p99') return null;
-  const counts = getUserLatencyCounts(state);
+  const counts = getReportedLatencyCounts(state);
   const isMeanHigher =
     counts !== undefined &&
     computeMeanLatency(counts.canary) >= RELEVANT_SLOWDOWN.factor * computeMeanLatency(counts.stable);
@@ -242,7 +242,7 @@ const buildLatencyColumn = (
   const selectFigures = (latency: StepMetric['latency']): VersionFigures =>
     formatVersions((version) => (decidingFigure === 'mean' ? latency?.mean : latency)?.[version] ?? null);
   const formatStep = ({ latency }: StepMetric): VersionFigures => selectFigures(latency);
-  const counts = getUserLatencyCounts(state);
+  const counts = getReportedLatencyCounts(state);
   if (counts === undefined) return { ...fromSteps, ...selectFigures(latest), title, formatStep };
   const figures = formatVersions((version) =>
     isMean ? formatMeanLatency(spec, counts[version]) : formatLatencyQuantile(spec, counts[version], 0.99),
@@ -287,7 +287,7 @@ export const buildLatencyRows = (
   spec: PlannedLatency,
   metric: MetricState,
 ): readonly ComparisonRow[] => {
-  const counts = getUserLatencyCounts(metric);
+  const counts = getReportedLatencyCounts(metric);
   if (counts === undefined || spec.judge !== 'comparison') return [];
   const title = getMetricTitle(plan.metrics, spec.name);
   const buildQuantileRow = (percentile: number): readonly ComparisonRow[] =>

@@ -20,7 +20,7 @@ import {
   computeMeanLatency,
   countExpectedRequests,
   getMsPerHistogramUnit,
-  getUserLatencyCounts,
+  getReportedLatencyCounts,
   hasUncountedCanaryGap,
   wereProbesDisproved,
 } from '../core/analysis/figures.ts';
@@ -235,7 +235,7 @@ const wasCanaryTooSlow = (rollout: Rollout): boolean => {
 /** Returns how much longer the canary's requests took on average, or null if that is unknown or not longer. */
 const findAddedLatencyMs = (rollout: Rollout): Ms | null => {
   const { spec, state } = findMetric(rollout, rollout.reason?.metric);
-  const counts = state && getUserLatencyCounts(state);
+  const counts = state && getReportedLatencyCounts(state);
   if (spec?.kind !== 'latency' || counts === undefined || rollout.reason?.cause === 'overload') return null;
   const addedMs =
     (computeMeanLatency(counts.canary) - computeMeanLatency(counts.stable)) * (getMsPerHistogramUnit(spec) ?? 0);

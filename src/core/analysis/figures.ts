@@ -19,7 +19,7 @@ export {
   countLatencyOutliers,
   formatLatencyQuantile,
   formatMeanLatency,
-  getUserLatencyCounts,
+  getReportedLatencyCounts,
   mayBeOnlyProbeLatency,
 } from './windows/latency-figures.ts';
 export { computeAddedLatency, listRouteLatencies } from './windows/route-latencies.ts';

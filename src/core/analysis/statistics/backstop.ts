@@ -17,6 +17,7 @@ export const MIN_ERROR_RATE_DIFFERENCE = 0.1;
  */
 const MIN_HOEFFDING_STATISTIC = 5;
 
+/** In a `RiskDifference`, `weight` is the effective sample size, and `sum / weight` the difference in error rate. */
 export const NO_DIFFERENCE: RiskDifference = { weight: 0, sum: 0 };
 
 export const addRiskDifference = ({ weight, sum }: RiskDifference, before: RiskDifference): RiskDifference => ({

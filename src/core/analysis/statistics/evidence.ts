@@ -47,7 +47,9 @@ const PRIOR_WEIGHTS = [0.2, 0.22, 0.2, 0.14, 0.1, 0.06, 0.05, 0.03] as const;
  * at each later step, which detect faults that begin late.
  */
 const FIRST_STEP_WEIGHT = 0.7;
+/** The share of the evidence score that comes from the test against the user's `ceiling`, if there is one. */
 const CEILING_TEST_WEIGHT = 0.1;
+/** The candidates for a reported bound, as in "fails at most twice as often as stable". */
 export const UPPER_BOUND_MULTIPLES = [1.1, 1.25, 1.5, 1.75, 2, 2.5, 3, 4, 5, 7, 10, 15, 20, 30, 50, 100] as const;
 /** An upper bound is reported at this likelihood ratio, which corresponds to 95% confidence. */
 const CONFIDENCE_95_ODDS = 20;
@@ -126,20 +128,21 @@ export const updateEvidence = (
   };
 };
 
-/** Each step starts a test of its own. A step beyond the planned ones would have no weight in the evidence score. */
+/** Adds an empty test that starts at `step`, unless it exists. Tests beyond `stepCount` would have no weight. */
 const withTestOfStep = (starts: Evidence['starts'], step: number, stepCount: number): Evidence['starts'] => {
   if (starts.some(({ startStep }) => startStep === step) || starts.length >= Math.max(1, stepCount)) return starts;
   const noCounts = { testedCounts: ZERO_COUNTS, referenceCounts: ZERO_COUNTS, riskDifference: NO_DIFFERENCE };
   return [...starts, { startStep: step, logRatios: [], ...noCounts }];
 };
 
+/** Returns what one observation adds to each sum of the evidence, while both versions have traffic. */
 const compareWithReference = (subject: RequestCounts, reference: RequestCounts, settings: EvidenceSettings) => ({
   logRatios: computeTwoSampleLogRatios(subject, reference, settings),
   upperBoundLogRatios: computeUpperBoundLogRatios(subject, reference, settings.dispersion),
   riskDifference: compareErrorRates(subject, reference),
 });
 
-/** Compares a version that has all traffic with the upper limit of the other version's earlier failure ratio. */
+/** Returns what one observation adds while the subject has all traffic, and is tested against `upperLimit`. */
 const compareWithUpperLimit = (
   subject: RequestCounts,
   upperLimit: number,
@@ -175,10 +178,15 @@ const computeTwoSampleLogRatios = (
   );
 };
 
+/** Returns the log-likelihood ratio against each multiple, in favour of equal failure ratios. */
 const computeUpperBoundLogRatios = (subject: RequestCounts, reference: RequestCounts, dispersion: number): number[] =>
   UPPER_BOUND_MULTIPLES.map((multiple) => -scoreFailureSplit(subject, reference, multiple) / dispersion);
 
-/** Returns the log-likelihood ratio that the version under test fails `ratio` times as often, and not equally often. */
+/**
+ * Returns the log-likelihood ratio that the subject fails `ratio` times as often as the reference, and not equally
+ * often. With r = `ratio` and a share w of the requests, a failure is the subject's with probability r w / (1 + (r - 1)
+ * w), instead of w. The result is the logarithm of the ratio of those two binomial likelihoods.
+ */
 const scoreFailureSplit = (subject: RequestCounts, reference: RequestCounts, ratio: number): number => {
   if (subject.requests === 0 || reference.requests === 0) return 0;
   const share = subject.requests / (subject.requests + reference.requests);
@@ -192,8 +200,9 @@ const scoreFailureSplit = (subject: RequestCounts, reference: RequestCounts, rat
 const MIN_FAILURE_RATIO_LIMIT = 1e-9;
 
 /**
- * Computes the log-likelihood ratios for one version's failure ratio being above a fixed limit. The failure ratio of
- * each alternative hypothesis is kept below 100%. A limit of 100% can never be exceeded, so it yields no evidence.
+ * Computes the binomial log-likelihood ratio of each alternative hypothesis, for one version's failure ratio being
+ * above a fixed limit. An alternative is at most halfway from the limit to 100%, so that a success cannot rule it out.
+ * A limit of 100% can never be exceeded, so it yields no evidence.
  */
 const computeOneSampleLogRatios = (
   { requests, failures }: RequestCounts,
@@ -210,6 +219,7 @@ const computeOneSampleLogRatios = (
   });
 };
 
+/** Returns one test's evidence score: the mean of its alternatives' likelihood ratios, by their prior weights. */
 const mixLikelihoodRatios = (logs: readonly number[]): number =>
   PRIOR_WEIGHTS.reduce((sum, weight, index) => sum + weight * Math.exp(logs[index] ?? 0), 0);
 
@@ -225,11 +235,13 @@ const combinePerStepScores = (starts: readonly (readonly number[])[], steps: num
   return unstartedWeight + sumBy(tests, ({ logs, weight }) => weight * mixLikelihoodRatios(logs));
 };
 
+/** Returns the share of the evidence score that the test at this index of `starts` has. The shares add up to 1. */
 const getStepWeight = (index: number, steps: number): number => {
   if (index === 0) return steps > 1 ? FIRST_STEP_WEIGHT : 1;
   return index < steps ? (1 - FIRST_STEP_WEIGHT) / (steps - 1) : 0;
 };
 
+/** Splits the stored list for a ceiling or floor into one block of log ratios for each start. */
 const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly number[])[] =>
   Array.from({ length: Math.ceil(logs.length / ALTERNATIVE_RATIOS.length) }, (_, start) =>
     logs.slice(start * ALTERNATIVE_RATIOS.length, (start + 1) * ALTERNATIVE_RATIOS.length),
@@ -237,7 +249,8 @@ const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly numbe
 
 /**
  * Computes the evidence score: how many times more likely the counts are if the version under test is worse than
- * tolerated. A score of 1 is neutral.
+ * tolerated. It is an e-value, as minima and weighted means of e-values are: 1 is neutral, and with the right
+ * dispersion a good version ever reaches 30 with a chance of at most 1 in 30 (Ville's inequality).
  */
 export const computeEvidenceScore = (evidence: Evidence, { stepCount, ceiling, floor }: EvidenceSettings): number => {
   const logs = evidence.starts.map(({ logRatios }) => logRatios);
@@ -266,9 +279,9 @@ export const computeEvidenceOfExceedingCeiling = ({ ceilingLogRatios }: Evidence
   Math.min(combinePerStepScores(splitLogRatiosByStep(ceilingLogRatios), steps), MAX_EVIDENCE_SCORE);
 
 /**
- * Finds the step whose sequential test has the strongest evidence against the version under test. `against` selects the
- * comparison with the other version or with the user's `ceiling`. If the first failure came after the first step, the
- * step of that failure is returned instead. Returns null before the first observation.
+ * Returns the test whose counts best show a finding, or null before the first observation. If the first failure came
+ * after the first step, that is the test that starts in its step. Otherwise it is the test that adds most to the score.
+ * `against` selects the comparison with the other version or with the user's `ceiling`.
  */
 export const findStepWithStrongestEvidence = (
   evidence: Evidence,
@@ -287,7 +300,7 @@ export const findStepWithStrongestEvidence = (
 
 /**
  * Returns an upper bound, at 95% confidence, on how many times as often the version under test fails as the other
- * version. Returns null if even the largest tested multiple cannot be ruled out.
+ * version. It is the smallest multiple that is ruled out together with all larger ones, or null if there is none.
  */
 export const findRiskRatioUpperBound = ({ upperBoundLogRatios }: Evidence): number | null => {
   const lastPlausibleIndex = UPPER_BOUND_MULTIPLES.findLastIndex(
@@ -297,8 +310,8 @@ export const findRiskRatioUpperBound = ({ upperBoundLogRatios }: Evidence): numb
 };
 
 /**
- * Returns the 95% upper confidence bound of the failure ratio for a version without any failures. A larger burst size
- * (phi) widens the bound.
+ * Returns the 95% upper confidence bound of the failure ratio for a version without any failures. This is the rule of
+ * three, as ln 20 is about 3: no failure in 300 requests gives 1%. Bursts multiply the bound by their size.
  */
 export const computeZeroFailureUpperBound = ({ subject }: Evidence, dispersion = 1): number =>
   Math.min(1, (dispersion * Math.log(CONFIDENCE_95_ODDS)) / subject.requests);
@@ -311,8 +324,8 @@ const UPPER_LIMIT_LOG_ODDS = Math.log(1 / 0.003);
 const BISECTION_STEPS = 60;
 
 /**
- * Returns the largest failure ratio that is consistent with the counts, by the Chernoff bound: the largest p with N
- * KL(m/N, p) <= phi ln(1 / 0.003).
+ * Returns the largest failure ratio p that is consistent with the counts, by the Chernoff bound. Bisection finds the
+ * largest p with requests × KL(observed ratio, p) <= dispersion × ln(1 / 0.003).
  */
 export const computeFailureRatioUpperLimit = (tally: RequestCounts, dispersion: number): number => {
   const { requests, failures } = sanitiseCounts(tally);

@@ -28,7 +28,8 @@ export const toFailureRate = (counts: RequestCounts): EventRate => ({
 
 /**
  * Returns the log-likelihood ratio that the first rate is more than `tolerance` times the second, or 0 if it is not.
- * Both rates are estimates, so the test compares how their events are split.
+ * This is the conditional test of two Poisson rates. Both rates are estimates, so it takes their total events as given,
+ * and compares the observed split with the one that is expected at the tolerance.
  */
 export const scoreHigherRate = (subject: EventRate, reference: EventRate, tolerance: number): number => {
   if (subject.exposure <= 0 || reference.exposure <= 0) return 0;
@@ -41,13 +42,16 @@ export const scoreHigherRate = (subject: EventRate, reference: EventRate, tolera
   );
 };
 
+const MIN_LOG_ODDS_OF_RISE = Math.log(10);
+
 /** True if there is a sign, not yet a proof, that a failure ratio is higher than it was. */
 export const hasFailureRatioRisen = (now: RequestCounts, before: RequestCounts): boolean =>
-  scoreHigherRate(toFailureRate(now), toFailureRate(before), 1) >= Math.log(10);
+  scoreHigherRate(toFailureRate(now), toFailureRate(before), 1) >= MIN_LOG_ODDS_OF_RISE;
 
-/** A rate has changed if it is `factor` times another, and chance is ruled out by a log-likelihood ratio of `logOdds`. */
+/** A rate has changed if it is `factor` times another, with a log-likelihood ratio of at least `logOdds`. */
 export const CLEAR_CHANGE = { factor: 3, logOdds: Math.log(10_000) } as const;
 
+/** True if rate `a` is above `b` by `CLEAR_CHANGE`. A burst of `dispersion` events counts as one event. */
 export const isClearlyHigher = (a: EventRate, b: EventRate, dispersion = 1): boolean =>
   a.events / a.exposure >= (CLEAR_CHANGE.factor * b.events) / b.exposure &&
   scoreHigherRate(a, b, 1) / dispersion >= CLEAR_CHANGE.logOdds;

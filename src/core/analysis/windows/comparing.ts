@@ -42,14 +42,17 @@ const NO_RECENT_READINGS: RecentReadings = {
   settled: null,
 };
 
+/** Scrapes are kept for at least this time and this many scrape intervals, so that both versions can be aligned. */
+const MIN_RETENTION = { ms: 45_000, scrapes: 4 } as const;
+
 /**
- * Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. A recheck
- * needs all of its scrapes.
+ * Returns how long recent scrapes are kept. They must also show whether a symptom has outlasted stable's recurring
+ * incidents, so twice the length of those is added. A recheck needs all of its scrapes.
  */
 const getScrapeRetentionMs = ({ plan, stage, analysis }: Rollout): Ms =>
   Math.max(
-    45_000,
-    4 * plan.timings.counterIntervalMs + 2 * getRecurringIncidentMs(plan),
+    MIN_RETENTION.ms,
+    MIN_RETENTION.scrapes * plan.timings.counterIntervalMs + 2 * getRecurringIncidentMs(plan),
     hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan, analysis.rechecks?.at(-1)?.doubt) : 0,
   );
 
@@ -84,7 +87,7 @@ export const withReplacedPods = (metric: MetricState): MetricState => {
   return { ...metric, podAges: undefined, podHistory: undefined, recentScrapes: { ...NO_RECENT_READINGS, readings } };
 };
 
-/** Forgets the failures of a trickle that has passed. Among so few requests, a pod's first ones would weigh too much. */
+/** Restarts the evidence after a passed trickle. Among so few requests, a pod's first failures would weigh too much. */
 export const withoutTrickleFailures = (metric: MetricState): MetricState => {
   const streams = metric.streams.map((stream) => ({ ...stream, evidence: NO_EVIDENCE }));
   const recentScrapes = metric.recentScrapes && { ...NO_RECENT_READINGS, readings: metric.recentScrapes.readings };
@@ -99,7 +102,8 @@ export interface ScrapedReadings {
 }
 
 /**
- * Compares both versions' counts from one poll, and adds them to the evidence. The caller must first remove the
+ * Returns the metric with one poll's scrapes added to its evidence, its pod history and its recent scrapes. Each scrape
+ * of the subject is compared with the other version's counts over the same time. The caller must first remove the
  * previous poll's provisional evidence from `metric`, with `withoutProvisionalEvidence`.
  */
 export const compareCanaryAndStableScrapes = (
@@ -115,6 +119,8 @@ export const compareCanaryAndStableScrapes = (
   const mergeReadings = (version: VersionRole): readonly ScrapeReading[] =>
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
+
+  // Probes that may have been users are added back, so that a wrong assumption cannot fail a version.
   const mayProbesBeUsers = spec.signals?.areProbesAssumed && mayUsersHaveBeenSubtracted(rollout, spec.name);
   const withPossibleUsers = (reading: ScrapeReading): ScrapeReading =>
     mayProbesBeUsers ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
@@ -134,6 +140,7 @@ export const compareCanaryAndStableScrapes = (
   const stepIndex = getEvidenceStepIndex(rollout, subject);
   const unpairedReadings = [...before.openReadings, ...newReadings.map((reading) => ({ ...reading, stepIndex }))];
 
+  // Scrapes are only aligned in time if both versions have users, and their requests are evidence.
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (isOneSided || isOnlyCounting(rollout)) {
     const pairs = toOneSidedPairs(unpairedReadings, scraped[other].readings.map(withPossibleUsers));
@@ -152,7 +159,10 @@ export const compareCanaryAndStableScrapes = (
 /** True during a rollback and for an A/B test's cohort. Their requests are counted, but are no evidence. */
 const isOnlyCounting = (rollout: Rollout): boolean => isWithdrawingCanary(rollout) || isCountingMatchStep(rollout);
 
-/** Adds the settled pairs and then the provisional ones. The next poll starts from the state in between. */
+/**
+ * Adds the settled pairs, and then the provisional ones, which still lack some pods of the other version. The state in
+ * between is kept as `settled`, so that the next poll can replace the provisional pairs and count nothing twice.
+ */
 const addAlignedScrapesToEvidence = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -167,7 +177,7 @@ const addAlignedScrapesToEvidence = (
   return { ...addScrapePairsToEvidence(rollout, spec, withSettledPairs, provisionalPairs), recentScrapes };
 };
 
-/** Makes a pair of each scrape alone, without aligning the versions in time. The reference version's come first. */
+/** Makes a pair of each scrape alone. The reference's come first, so that the subject's need not wait for them. */
 const toOneSidedPairs = (subject: readonly OpenReading[], reference: readonly ScrapeReading[]): ReadingPair[] => {
   const emptyPair = { subject: { requests: 0, failures: [], counts: {} }, reference: null, totalReferenceRequests: 0 };
   const stepIndex = subject.at(-1)?.stepIndex ?? 0;
@@ -197,26 +207,41 @@ const addScrapePairsToEvidence = (
   // A recheck measures the whole service, and does not compare the versions.
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metric;
   const subject = getVersionUnderTest(rollout);
+  const streams = addPairsToStreams(rollout, spec, metric, pairs);
+  if (isOnlyCounting(rollout)) return { ...metric, streams };
+  if (spec.kind === 'latency') {
+    const referenceHistory = metric.counts?.[getOtherVersion(subject)] ?? {};
+    const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, referenceHistory);
+    // Pods that are getting faster will not stay as slow as they have been.
+    const isImproving = measureNewPods(metric)?.trend === 'improving';
+    return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
+  }
+  // Responses by route are recorded for a metric's signals, and only while the canary is under test.
+  if (spec.signals === undefined || subject === 'stable') return { ...metric, streams };
+  return { ...metric, streams, responsesByStep: addStepResponses(rollout, metric, pairs) };
+};
+
+/** Adds each pair to the pending counts of every stream, and from there to its evidence unless it is only counted. */
+const addPairsToStreams = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  { streams }: MetricState,
+  pairs: readonly ReadingPair[],
+): MetricState['streams'] => {
+  const subject = getVersionUnderTest(rollout);
   const other = getOtherVersion(subject);
   const isAnalysed = !isOnlyCounting(rollout);
-  const streams = metric.streams.map((before, index) => {
+  return streams.map((before, index) => {
     let stream = before;
     for (const { subject: own, reference, stepIndex } of pairs) {
-      if (own.failures.length > 0) stream = addPendingCounts(stream, subject, sumScrapedCounts([own], index));
+      // A scrape has one failure count for each stream, and the empty side of a one-sided pair has none.
+      const hasSubjectScrape = own.failures.length > 0;
+      if (hasSubjectScrape) stream = addPendingCounts(stream, subject, sumScrapedCounts([own], index));
       if (reference) stream = addPendingCounts(stream, other, sumScrapedCounts([reference], index));
       if (isAnalysed) stream = addPendingCountsToEvidence(rollout, spec, stream, stepIndex);
     }
     return stream;
   });
-  if (!isAnalysed) return { ...metric, streams };
-  if (spec.kind === 'latency') {
-    const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, metric.counts?.[other] ?? {});
-    // Pods that are getting faster will not stay as slow as they have been.
-    const isImproving = measureNewPods(metric)?.trend === 'improving';
-    return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
-  }
-  if (spec.signals === undefined || subject === 'stable') return { ...metric, streams };
-  return { ...metric, streams, responsesByStep: addStepResponses(rollout, metric, pairs) };
 };
 
 const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: RequestCounts): EvidenceStream => ({
@@ -228,8 +253,9 @@ const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: 
 const RETURN_STEPS = 2;
 
 /**
- * Adds the pending request and failure counts to the evidence. This waits until the other version has had a request,
- * unless the plan sends it no traffic.
+ * Moves a stream's pending counts into its evidence. They wait until the other version has had a request, unless the
+ * plan sends it no traffic. In that case its earlier counts are the standard: its totals after a switch of the
+ * Service's selector, and otherwise the upper limit of its failure ratio.
  */
 const addPendingCountsToEvidence = (
   rollout: Rollout,
@@ -244,6 +270,7 @@ const addPendingCountsToEvidence = (
   const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
   if (subjectCounts === null || (referenceCounts.requests === 0 && !hasAllTraffic)) return stream;
 
+  // The evidence so far was divided by an earlier estimate of the dispersion, so it is rescaled first.
   const plannedCalibration = getMetricCalibration(rollout.plan.analysis, spec.name);
   const rescaledStream = applyLatestDispersionEstimate(stream, plannedCalibration);
   const calibration = withLearnedDispersion(plannedCalibration, rescaledStream);
@@ -261,8 +288,8 @@ const addPendingCountsToEvidence = (
 };
 
 /**
- * Requests and failures are queried separately, so a scrape between the two queries can make failures arrive before
- * their requests. Those failures are carried over, and counted when the requests arrive.
+ * Returns the counts that stay pending, which are usually none. Requests and failures are queried separately, so a
+ * scrape between the two queries can make failures arrive before their requests. Those failures wait for them.
  */
 const carryOverExcessFailures = (pending: RequestCounts | null): RequestCounts | null =>
   pending !== null && pending.failures > pending.requests
@@ -276,6 +303,7 @@ const carryOverExcessFailures = (pending: RequestCounts | null): RequestCounts |
 const isOtherVersionWithoutTraffic = ({ traffic, plan }: Rollout, subject: VersionRole): boolean =>
   plan.capabilities.splitUnit === 'requests' && traffic.desired.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
 
+/** Counts the steps in which a version is tested. The canary's full load counts as one if it is analysed. */
 export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): number =>
   subject === 'canary' ? plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) : RETURN_STEPS;
 
@@ -287,10 +315,11 @@ export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): nu
   const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
   if (subject === 'stable') return hasAllTraffic ? RETURN_STEPS - 1 : 0;
   if (hasAllTraffic && isCanaryAnalysedAtFullLoad(rollout.plan)) return rollout.plan.steps.length;
-  return Math.max(0, Math.min(rollout.step, rollout.record.steps.length - 1));
+  const lastStartedStep = rollout.record.steps.length - 1;
+  return Math.max(0, Math.min(rollout.step, lastStartedStep));
 };
 
-/** Records a test's totals before its first poll in a step. */
+/** Records a stream's totals before its first poll in a step, so that a verdict can show the counts since then. */
 export const markStepStartInTotals = (stream: EvidenceStream, step: number): EvidenceStream => {
   const { totalsBeforeStep, total } = stream;
   if (totalsBeforeStep.some((entry) => entry.step === step)) return stream;

@@ -14,9 +14,9 @@ import { getMsPerHistogramUnit } from '../counting/histograms.ts';
 const MAX_INTERPOLATED_BUCKET_RATIO = 2.6;
 
 /**
- * Interpolates a quantile as `histogram_quantile` does. In the first and last bucket only one end is known, so the
- * result is "under" or "over" that bound. In a wide bucket, an estimate could be several times too high, so the result
- * is the bucket's range.
+ * Formats a quantile, where a `rank` of 0.99 is the p99. It is interpolated as `histogram_quantile` does, as in "180
+ * ms". In the first and last bucket only one end is known, which gives "under 5 ms" or "over 500 ms". In a wide bucket,
+ * an estimate could be several times too high, so the result is a range such as "100–300 ms".
  */
 const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: number): string => {
   const slowerRequests = (1 - rank) * sumOverRoutes(counts, REQUESTS_KEY);
@@ -25,8 +25,9 @@ const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: numb
     above: sumOverRoutes(counts, toSlowCountKey(bound)),
   }));
   const index = bounds.findIndex(({ above }) => above <= slowerRequests);
-  const [lower, upper] = index < 0 ? [bounds.at(-1), undefined] : [bounds[index - 1], bounds[index]];
-  if (upper === undefined) return `over ${formatNumber(lower?.bound ?? 0, 'ms')}`;
+  const upper = bounds[index];
+  if (upper === undefined) return `over ${formatNumber(bounds.at(-1)?.bound ?? 0, 'ms')}`;
+  const lower = bounds[index - 1];
   if (lower === undefined) return `under ${formatNumber(upper.bound, 'ms')}`;
   if (upper.bound > MAX_INTERPOLATED_BUCKET_RATIO * lower.bound)
     return `${formatNumber(lower.bound, '')}–${formatNumber(upper.bound, 'ms')}`;
@@ -47,6 +48,7 @@ export const formatLatencyQuantile = (spec: PlannedLatency, counts: RouteCounts,
     : formatHistogramQuantile(counts, rank, unitMs);
 };
 
+/** Returns the mean over all routes, in the histogram's unit. It is 0 without `_sum`, and NaN without requests. */
 export const computeMeanLatency = (counts: RouteCounts): number =>
   sumOverRoutes(counts, LATENCY_SUM_KEY) / sumOverRoutes(counts, REQUESTS_KEY);
 
@@ -57,31 +59,39 @@ export const formatMeanLatency = (spec: PlannedLatency, counts: RouteCounts): st
 };
 
 /**
- * Counts the canary's requests that took over twice as long as the bucket of stable's p99. Returns 0 if they are too
- * few to be the canary's p99.
+ * Counts the canary's requests above the first bound that is at least twice the bound of stable's p99. Returns 0 if
+ * they are at most 1% of its requests, and so too few to be its p99.
  */
 export const countLatencyOutliers = ({ canary, stable }: Readonly<Record<VersionRole, RouteCounts>>): number => {
   const countAbove = (counts: RouteCounts, bound: number): number => sumOverRoutes(counts, toSlowCountKey(bound));
-  const isAboveP99 = (counts: RouteCounts, bound: number): boolean =>
+  const isP99Within = (counts: RouteCounts, bound: number): boolean =>
     countAbove(counts, bound) <= 0.01 * sumOverRoutes(counts, REQUESTS_KEY);
-  const stableBound = listCountedBounds(stable).find((bound) => isAboveP99(stable, bound)) ?? Infinity;
+  const stableBound = listCountedBounds(stable).find((bound) => isP99Within(stable, bound)) ?? Infinity;
   const outlierBound = listCountedBounds(canary).find((bound) => bound >= 2 * stableBound);
-  if (outlierBound === undefined || isAboveP99(canary, outlierBound)) return 0;
+  if (outlierBound === undefined || isP99Within(canary, outlierBound)) return 0;
   return Math.ceil(countAbove(canary, outlierBound));
 };
 
-/** Probes are subtracted at their expected rate, which can leave this share of them, and at least two. */
-const LEFTOVER_PROBE_SHARE = 0.1;
+/** Probes are subtracted at their expected rate, which can leave this share of them, or this many if that is more. */
+const LEFTOVER_PROBES = { share: 0.1, requests: 2 } as const;
 
-/** True if a version's latency may be that of its probes alone. Slow requests are shown, because a verdict may rest on them. */
+/**
+ * True if a version has no more requests than subtracting its probes can leave, so that its latency should not be
+ * shown. False if any request was slow (`failures`), because a verdict may rest on it.
+ */
 export const mayBeOnlyProbeLatency = ({ requests, failures, assumedProbes }: UserCounts): boolean => {
   if (assumedProbes === undefined || assumedProbes.requests === 0) return requests === 0;
   const hasSlowRequests = failures + assumedProbes.failures > 0;
-  return !hasSlowRequests && requests <= Math.max(2, LEFTOVER_PROBE_SHARE * assumedProbes.requests);
+  return (
+    !hasSlowRequests && requests <= Math.max(LEFTOVER_PROBES.requests, LEFTOVER_PROBES.share * assumedProbes.requests)
+  );
 };
 
-/** Returns a latency metric's counts over the rollout. They are empty for a version that may have had only probes. */
-export const getUserLatencyCounts = (metric: MetricState): MetricState['counts'] => {
+/**
+ * Returns the counts from which the reports take each version's latency over the rollout. They include the assumed
+ * probes, which may have been users. They are empty for a version that may have had only probes.
+ */
+export const getReportedLatencyCounts = (metric: MetricState): MetricState['counts'] => {
   const counts = getReportedRouteCounts(metric);
   if (counts === undefined || metric.assumedProbeCounts === undefined) return counts;
   const select = (version: VersionRole): RouteCounts =>

@@ -52,6 +52,7 @@ const SETTLED_HALF_LIFE_MS: Ms = 120_000;
 /** The `settledCounts` profile keeps this many requests, because rare slow requests only show in a large sample. */
 const MIN_SETTLED_REQUESTS_KEPT = 2_000;
 
+/** Scales the profile down for the elapsed time, but never below `MIN_SETTLED_REQUESTS_KEPT` requests. */
 const decaySettledProfile = (settled: RouteCounts, elapsedMs: Ms): RouteCounts => {
   const minFactor = MIN_SETTLED_REQUESTS_KEPT / sumOverRoutes(settled, REQUESTS_KEY);
   return minFactor >= 1
@@ -68,8 +69,9 @@ const NO_PROFILES: LatencyProfiles = {
 };
 
 /**
- * Estimates the latency spread by placing each request in the middle of its histogram bucket. Without `_sum`, the mean
- * is estimated in the same way.
+ * Returns sums over one route's requests, in the histogram's unit. The sums of midpoints and of their squares give the
+ * variance, with each request placed in the middle of its bucket. `sum` is the total latency: the histogram's `_sum`,
+ * or else the sum of midpoints.
  */
 const estimateLatencyMoments = (counts: RouteCounts, route: string) => {
   const reportedSum = counts[toCountKey(LATENCY_SUM_KEY, route)];
@@ -89,7 +91,7 @@ const estimateLatencyMoments = (counts: RouteCounts, route: string) => {
     lowerBound = bound;
     slowerRequests = requestsAboveBound;
   }
-  // The last bucket has no upper bound, so its requests are assigned the remainder of the latency sum.
+  // The last bucket has no middle. Its requests share the rest of `_sum`, and take at least twice its lower bound.
   const remainderPerRequest = slowerRequests > 0 ? ((reportedSum ?? 0) - sumOfMidpoints) / slowerRequests : 0;
   const lastBucketLatency = Math.max(2 * lowerBound, remainderPerRequest);
   sumOfMidpoints += slowerRequests * lastBucketLatency;
@@ -151,8 +153,9 @@ const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts,
 };
 
 /**
- * Adds time-aligned counts of canary and stable to the latency profiles. `history` holds all counts of this rollout for
- * the version that serves as the reference.
+ * Adds time-aligned counts of canary and stable to three profiles, and to the evidence for a higher mean. The profiles
+ * differ in how they forget: `decayedCounts` quickly, `settledCounts` slowly, and `allCounts` never. `history` holds
+ * all counts of this rollout for the version that serves as the reference.
  */
 export const updateLatencyProfiles = (
   before: LatencyProfiles | undefined,
@@ -175,9 +178,13 @@ export const updateLatencyProfiles = (
   return { decayedCounts, updatedAt, allCounts, settledCounts, meanLatencyLogEvidence };
 };
 
+/** Returns the total latency of a route's requests. Without `_sum`, it is estimated from the buckets. */
 const sumLatency = (counts: RouteCounts, route: string): number =>
   counts[toCountKey(LATENCY_SUM_KEY, route)] ?? estimateLatencyMoments(counts, route).sum;
 
+/**
+ * Returns a route's mean in the first of `sources` that has enough requests. Returns null if none has, or if it is 0.
+ */
 const findMeanLatency = (sources: readonly RouteCounts[], route: string): number | null => {
   const counts = findCountsWithRoute(sources, route);
   if (counts === undefined) return null;
@@ -186,8 +193,14 @@ const findMeanLatency = (sources: readonly RouteCounts[], route: string): number
 };
 
 /**
- * Returns a function that measures a scrape's latency against the other version's, route by route. `history` is used
- * for a route with too few recent requests. Returns null if the other version has had too few requests at all.
+ * Returns a function that measures a scrape's latency against the other version's means, or null if that version has
+ * had too few requests. A route's mean comes from `recent`, else from `history`, and else is the overall mean.
+ *
+ * Both results are sums over the scrape's requests, and not means:
+ * - `extraLatency` sums (latency - route's mean) / overall mean. It measures the time that was added.
+ * - `relativeLatency` sums latency / route's mean. It weighs fast and slow routes alike.
+ *
+ * With an overall mean of 100 ms, 10 requests of 150 ms on a route whose mean is 50 ms give 10 and 30.
  */
 export const createLatencyRater = (recent: RouteCounts, history: RouteCounts) => {
   const overallMean = findMeanLatency([mergeRoutes([recent]), mergeRoutes([history])], '');
@@ -210,9 +223,13 @@ const MEAN_TEST = { stake: 0.8, tolerance: 1.1, maxRatio: 10 } as const;
 const MEAN_LOG_ODDS_KEY = 'log-odds';
 
 /**
- * Returns each route's log evidence from one scrape that the mean latency is higher. Latency is never negative, so the
- * ratio of the observed mean to the allowed mean is an evidence score for any distribution (Markov's inequality).
- * Stable's mean is the higher of two estimates, so that a few fast requests do not set the standard.
+ * Returns each route's log evidence from one scrape that the mean latency is higher: log(1 - stake + stake × ratio),
+ * where the ratio is the observed mean over the allowed one. Twice the allowed mean gives log(1.8).
+ *
+ * This is a betting e-value. For a good version the ratio's expectation is at most 1, whatever the distribution, and so
+ * is the factor's. Each scrape has new requests, so that holds whatever earlier scrapes showed, and the factors can be
+ * multiplied (Ville's inequality). The part that is not staked keeps one fast scrape from erasing the score. Stable's
+ * estimated mean is taken as known, so the guarantee is approximate.
  */
 const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): RouteCounts => {
   const logOdds: Record<string, number> = {};
@@ -220,6 +237,7 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
     const requests = getRouteCount(profile, REQUESTS_KEY, route);
     const concurrentMean = getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests;
     const historyMean = sumLatency(history, route) / Math.max(1, getRouteCount(history, REQUESTS_KEY, route));
+    // The higher estimate applies, so that a few fast requests of stable do not set the standard.
     const allowedMean = MEAN_TEST.tolerance * Math.max(concurrentMean, historyMean);
     if (requests < 1 || !(allowedMean > 0)) continue;
     const ratio = getRouteCount(profile, LATENCY_SUM_KEY, route) / requests / allowedMean;
@@ -233,8 +251,9 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
 const MAX_LOG_ODDS = 27;
 
 /**
- * Returns the evidence score for a higher mean latency. All routes together and single routes each have half the
- * weight.
+ * Returns the evidence score for a higher mean latency, where 1 is neutral. Half of it is the product of the routes'
+ * scores, which may be multiplied because they count different requests. It detects a slowdown of all routes. The other
+ * half is their mean, which detects one slow route among healthy ones.
  */
 export const computeMeanLatencyScore = ({ meanLatencyLogEvidence }: LatencyProfiles): number => {
   const logs = Object.values(meanLatencyLogEvidence);

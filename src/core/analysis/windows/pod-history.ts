@@ -19,8 +19,8 @@ const listUnnamedPods = (count: number): readonly string[] =>
   Array.from({ length: Math.min(count, MAX_TRACKED_PODS) }, (_, index) => `${UNNAMED_POD_PREFIX}${index}`);
 
 /**
- * Adds each new scrape's requests to the age of its pod, which is the number of requests that it has served. Also
- * returns each scrape with the ages before it. A router's scrape is divided among all ready pods.
+ * Adds each new scrape's requests to the age of its pod, and returns each scrape with the ages before it. A scrape that
+ * does not name a pod of the version, such as a router's, is divided evenly among one unnamed entry per ready pod.
  */
 export const trackPodAges = (
   { plan: { target }, observation }: Pick<Rollout, 'plan' | 'observation'>,
@@ -30,7 +30,7 @@ export const trackPodAges = (
 ): Pick<MetricState, 'podAges'> & { readonly agedReadings: readonly AgedReading[] } => {
   const podPrefix = `${versionUnderTest === 'canary' ? target.canaryDeployment : target.deployment}-`;
   const readyPods = Math.max(1, observation?.[versionUnderTest]?.ready ?? before?.readyPods ?? 1);
-  // The count for all pods together starts again whenever pods are added.
+  // `since` and `requests` cover all pods together, and start again whenever pods are added.
   const hasNewPods = before === undefined || readyPods > before.readyPods;
   const since = hasNewPods ? now : before.since;
   let requests = hasNewPods ? 0 : before.requests;
@@ -53,9 +53,10 @@ export const trackPodAges = (
   return { podAges: { since, requests, readyPods, progressByPod: Object.fromEntries(progress) }, agedReadings };
 };
 
-/** A period absorbs the next scrape while it is less than this share of its pod's age. That keeps the history short. */
+/** A period absorbs the next scrape while its requests are below this share of its pod's age. */
 const MIN_PERIOD_SHARE = 1 / 8;
 
+/** Appends a period, or merges it into a small last one. Periods so grow with age, which keeps the history short. */
 const appendPeriod = (periods: readonly PodPeriod[], next: PodPeriod): readonly PodPeriod[] => {
   const last = periods.at(-1);
   if (last === undefined || last.requests >= MIN_PERIOD_SHARE * last.age) return [...periods, next];
@@ -72,8 +73,8 @@ const appendPeriod = (periods: readonly PodPeriod[], next: PodPeriod): readonly 
 const NO_LATENCY = { extraLatency: 0, relativeLatency: 0 };
 
 /**
- * Adds scrapes to the history of their pods. Latency is measured against the other version's recent requests, so a
- * scrape waits until there are some. `referenceReadings` are that version's recent scrapes.
+ * Returns the pod history with one more period for each scrape and pod. Latency is measured against the other version,
+ * whose recent scrapes are `referenceReadings`. Until that version has had enough requests, scrapes wait in `unrated`.
  */
 export const updatePodHistory = (
   spec: PlannedCounter,
@@ -109,6 +110,7 @@ export const updatePodHistory = (
 export const listPodHistories = ({ podHistory }: Pick<MetricState, 'podHistory'>): readonly (readonly PodPeriod[])[] =>
   Object.values(podHistory?.periodsByPod ?? {});
 
+/** Both latency fields are sums over requests, in multiples of stable's mean. Divide by `requests` for a mean. */
 export const sumPeriods = (
   periods: readonly PodPeriod[],
   field: 'requests' | 'failures' | 'extraLatency' | 'relativeLatency',

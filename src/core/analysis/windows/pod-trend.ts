@@ -10,13 +10,21 @@ import { isUnnamedPod, sumPeriods } from './pod-history.ts';
 /** A pod that is getting faster may hold the weight for this long. So may any new pod if no control is possible. */
 export const MAX_WARM_UP_WAIT_MS: Ms = 120_000;
 /**
- * A trend compares the two halves of the pods' requests, once they cover `ms` and `requests`. The pods are getting faster
- * if the second half's latency is below `factor` of the first's. That factor applies once for each `ms`, so that an
- * early difference by chance does not last.
+ * A trend compares the two halves of the pods' requests, once they cover `ms` and `requests`. The pods are getting
+ * faster if the second half's latency is below `factor` of the first's. That factor applies once for each `ms`, so that
+ * an early difference by chance does not last.
  */
 const TREND = { ms: 40_000, requests: 100, factor: 0.88 } as const;
-/** This is half a standard error of the change between the halves, times the square root of their requests. */
+/** Halves end at scrapes, so they are uneven. A pod may have at most this many times the requests of either half. */
+const MAX_WHOLE_TO_HALF_RATIO = 5;
+/** Half a standard error of `logChange` is this over the root of the requests, if latency varies by 2/3 of its mean. */
 const MIN_FLAT_MARGIN = 2 / 3;
+/** A pod counts as deleted if its last requests were this long before those of another pod. */
+const MAX_POD_SILENCE_MS: Ms = 120_000;
+/** A pod's first two age groups count as its start, however long they take. */
+const START_REQUESTS = 2 * FIRST_REQUESTS;
+/** A pod shows that it is warm in a run of this many requests. */
+const WARM_RUN_REQUESTS = 100;
 
 /** The latency of the pods that are still new. */
 export interface NewPodLatency {
@@ -26,6 +34,7 @@ export interface NewPodLatency {
   readonly factor: number;
 }
 
+/** Returns the mean latency of these periods as a multiple of stable's, so 1 is as fast as stable. */
 export const computeRelativeLatency = (periods: readonly PodPeriod[]): number =>
   sumPeriods(periods, 'relativeLatency') / sumPeriods(periods, 'requests');
 
@@ -36,102 +45,134 @@ const splitInHalves = (periods: readonly PodPeriod[]): readonly [readonly PodPer
   return index === -1 ? [periods, []] : [periods.slice(0, index), periods.slice(index)];
 };
 
-/** Lists the history of each pod that still gets scrapes. */
-const listLivePods = ({
-  podHistory,
-}: Pick<MetricState, 'podHistory'>): readonly (readonly [string, readonly PodPeriod[]])[] => {
-  const pods = Object.entries(podHistory?.periodsByPod ?? {});
-  const newestAt = Math.max(...pods.map(([, periods]) => periods.at(-1)?.to ?? 0));
-  return pods.filter(([, periods]) => newestAt - (periods.at(-1)?.to ?? 0) < MAX_WARM_UP_WAIT_MS);
+type LivePod = { readonly name: string; readonly periods: readonly PodPeriod[] };
+
+/** Lists the history of each pod that still gets requests. */
+const listLivePods = ({ podHistory }: Pick<MetricState, 'podHistory'>): readonly LivePod[] => {
+  const pods = Object.entries(podHistory?.periodsByPod ?? {}).map(([name, periods]) => ({ name, periods }));
+  const newestAt = Math.max(...pods.map(({ periods }) => periods.at(-1)?.to ?? 0));
+  return pods.filter(({ periods }) => newestAt - (periods.at(-1)?.to ?? 0) < MAX_POD_SILENCE_MS);
 };
 
 /** Lists the periods that hold the later half of each live pod's requests. */
 export const listRecentPeriods = (metric: Pick<MetricState, 'podHistory'>): readonly PodPeriod[] =>
-  listLivePods(metric).flatMap(([, periods]) => splitInHalves(periods).findLast((half) => half.length > 0) ?? []);
+  listLivePods(metric).flatMap(({ periods }) => splitInHalves(periods).findLast((half) => half.length > 0) ?? []);
 
 interface PodTrend {
-  /** The requests that would measure the change as precisely if both halves had equally many. */
+  /** The pod's weight among the others: its requests, or their effective number if `logChange` is known. */
   readonly requests: number;
+  /** The latency in the faster half, as a multiple of stable's. */
   readonly factor: number;
   /** The logarithm of the second half's latency over the highest that counts as faster. Null with too little data. */
   readonly logChange: number | null;
 }
 
-const computeMeanRequestTime = (periods: readonly PodPeriod[]): number =>
+/** Returns the time at which the average request of these periods was served. */
+const computeMeanRequestTime = (periods: readonly PodPeriod[]): Ms =>
   sumBy(periods, ({ from, to, requests }) => (requests * (from + to)) / 2) / sumPeriods(periods, 'requests');
 
+/** Returns how many requests in two equal halves would measure a change as precisely. Halves of 20 and 80 give 64. */
+const countEffectiveRequests = (halves: readonly (readonly PodPeriod[])[]): number =>
+  4 / sumBy(halves, (half) => 1 / sumPeriods(half, 'requests'));
+
+/**
+ * Compares the later half of a pod's requests with the earlier one. `logChange` is negative if the pod is getting
+ * faster: after 80 s of even traffic, if the later half's latency is below 0.88² of the earlier one's.
+ */
 const measurePodTrend = (periods: readonly PodPeriod[]): PodTrend => {
   const halves = splitInHalves(periods).filter((half) => half.length > 0);
   const [earlier = 1, later = earlier] = halves.map(computeRelativeLatency);
+  const factor = Math.min(earlier, later);
   const requests = sumPeriods(periods, 'requests');
+  const minHalfRequests = Math.max(FIRST_REQUESTS, requests / MAX_WHOLE_TO_HALF_RATIO);
+  const hasTwoHalves = halves.filter((half) => sumPeriods(half, 'requests') >= minHalfRequests).length === 2;
+
   const observedMs = Math.min(MAX_WARM_UP_WAIT_MS, (periods.at(-1)?.to ?? 0) - (periods[0]?.from ?? 0));
-  const hasTwoHalves =
-    halves.filter((half) => sumPeriods(half, 'requests') >= Math.max(FIRST_REQUESTS, requests / 5)).length === 2;
-  // After a trickle, most requests of the first half are late ones, so less time lies between the halves.
+  // With even traffic the halves lie half of that time apart. After a trickle they are closer, and less fall is due.
   const [earlierAt = 0, laterAt = 0] = halves.map(computeMeanRequestTime);
   const spanMs = Math.min(observedMs, 2 * (laterAt - earlierAt));
-  const logChange = Math.log(later / earlier) - (Math.log(TREND.factor) * spanMs) / TREND.ms;
-  const isMeasured = hasTwoHalves && observedMs >= TREND.ms && Number.isFinite(logChange);
-  const factor = Math.min(earlier, later);
-  if (!isMeasured) return { requests, factor, logChange: null };
-  return { requests: 4 / sumBy(halves, (half) => 1 / sumPeriods(half, 'requests')), factor, logChange };
+  const requiredLogChange = (Math.log(TREND.factor) * spanMs) / TREND.ms;
+  const logChange = Math.log(later / earlier) - requiredLogChange;
+  if (!hasTwoHalves || observedMs < TREND.ms || !Number.isFinite(logChange))
+    return { requests, factor, logChange: null };
+  return { requests: countEffectiveRequests(halves), factor, logChange };
 };
 
-/** Returns null if no pod is new any more. */
-export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
-  const newPods = listLivePods(metric).filter(([name, periods]) => {
-    const { age = 0, from = 0 } = periods.at(-1) ?? {};
-    return age < 2 * FIRST_REQUESTS || from - (metric.podAges?.progressByPod[name]?.since ?? 0) < MAX_WARM_UP_WAIT_MS;
-  });
-  if (newPods.length === 0)
-    return (metric.podHistory?.unrated.length ?? 0) > 0 ? { trend: 'unknown', factor: 1 } : null;
+/** Sums the pods' changes, weighted by their requests. The sum is negative if they are getting faster on average. */
+const sumLogChanges = (trends: readonly PodTrend[]): number =>
+  sumBy(trends, ({ requests, logChange }) => requests * (logChange ?? 0));
 
-  const trends = newPods.map(([, periods]) => measurePodTrend(periods));
-  const measured = trends.filter(({ logChange }) => logChange !== null);
-  const sumRequests = (pods: readonly PodTrend[], getValue = (_: PodTrend): number => 1): number =>
-    sumBy(pods, (pod) => pod.requests * getValue(pod));
-  const computeFactor = (pods: readonly PodTrend[]): number =>
-    sumRequests(pods, ({ factor }) => factor) / sumRequests(pods);
-  const logChangeSum = sumRequests(measured, ({ logChange }) => logChange ?? 0);
-  if (logChangeSum < 0) return { trend: 'improving', factor: computeFactor(trends) };
-  const factor = computeFactor(measured);
+const computeMeanFactor = (trends: readonly PodTrend[]): number =>
+  sumBy(trends, ({ requests, factor }) => requests * factor) / sumBy(trends, ({ requests }) => requests);
+
+/** True if the pods with a `measured` trend, which is not improving, show that the new pods will stay as they are. */
+const isTrendFlat = (measured: readonly PodTrend[], newPodCount: number): boolean => {
+  const factor = computeMeanFactor(measured);
+  if (factor >= RELEVANT_SLOWDOWN.gross) return true;
+  const requests = sumBy(measured, (trend) => trend.requests);
   // Pods that are fast say nothing about younger ones that are slow.
-  const speaksForAll = measured.length === trends.length || factor >= RELEVANT_SLOWDOWN.factor;
+  const speaksForAll = measured.length === newPodCount || factor >= RELEVANT_SLOWDOWN.factor;
   // Warm-ups tend to be larger than lasting slowdowns, so above twice stable's latency a flat trend needs more proof.
-  const hasEnoughRequests = sumRequests(measured) >= TREND.requests * Math.max(1, (factor / 2) ** 2);
-  // Pods that only just miss the trend may well be getting faster, and the next scrape tells.
-  const isClear = logChangeSum >= MIN_FLAT_MARGIN * Math.sqrt(sumRequests(measured));
-  const isFlat = speaksForAll && ((hasEnoughRequests && isClear) || factor >= RELEVANT_SLOWDOWN.gross);
-  return isFlat ? { trend: 'flat', factor } : { trend: 'unknown', factor: computeFactor(trends) };
+  const hasEnoughRequests = requests >= TREND.requests * Math.max(1, (factor / 2) ** 2);
+  // Pods that miss the trend by less than half a standard error may well be getting faster. The next scrape tells.
+  const isClear = sumLogChanges(measured) >= MIN_FLAT_MARGIN * Math.sqrt(requests);
+  return speaksForAll && hasEnoughRequests && isClear;
 };
 
-const isAboutAsFastAsStable = (periods: readonly PodPeriod[]): boolean =>
-  sumPeriods(periods, 'requests') >= TREND.requests / 2 && computeRelativeLatency(periods) * TREND.factor < 1;
+/** True if a pod's latest period began within its start, or within `MAX_WARM_UP_WAIT_MS` of its first user. */
+const isPodNew = ({ name, periods }: LivePod, podAges: MetricState['podAges']): boolean => {
+  const { age = 0, from = 0 } = periods.at(-1) ?? {};
+  const firstUserAt = podAges?.progressByPod[name]?.since ?? 0;
+  return age < START_REQUESTS || from - firstUserAt < MAX_WARM_UP_WAIT_MS;
+};
 
-/** Returns the latency of the first periods that hold this many requests, or Infinity if all together hold fewer. */
+/** Returns whether the new pods are getting faster, and how slow they are. Returns null if no pod is new any more. */
+export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
+  const newPods = listLivePods(metric).filter((pod) => isPodNew(pod, metric.podAges));
+  if (newPods.length === 0) {
+    // A pod has no periods until the other version has had enough requests to compare it with.
+    const isWaitingForReference = (metric.podHistory?.unrated.length ?? 0) > 0;
+    return isWaitingForReference ? { trend: 'unknown', factor: 1 } : null;
+  }
+
+  const trends = newPods.map(({ periods }) => measurePodTrend(periods));
+  const measured = trends.filter(({ logChange }) => logChange !== null);
+  if (sumLogChanges(measured) < 0) return { trend: 'improving', factor: computeMeanFactor(trends) };
+  if (isTrendFlat(measured, trends.length)) return { trend: 'flat', factor: computeMeanFactor(measured) };
+  return { trend: 'unknown', factor: computeMeanFactor(trends) };
+};
+
+/** Returns the relative latency of the first periods that hold this many requests, or Infinity if there are fewer. */
 const measureFirstRequests = (periods: readonly PodPeriod[], requests: number): number => {
   const last = periods.findIndex((period) => period.age + period.requests - (periods[0]?.age ?? 0) >= requests);
   return last === -1 ? Number.POSITIVE_INFINITY : computeRelativeLatency(periods.slice(0, last + 1));
 };
 
-/** True if a pod was slow at first, and has since been no slower than a release may be. */
+/** True if a pod's fastest run is within the tolerated slowdown, and its start was relevantly slower than that run. */
 export const hasPodWarmedUp = (metric: Pick<MetricState, 'podHistory'>): boolean =>
-  listLivePods(metric).some(([, periods]) => {
-    const lowest = Math.min(...periods.map((_, index) => measureFirstRequests(periods.slice(index), TREND.requests)));
-    const first = measureFirstRequests(periods, 2 * FIRST_REQUESTS);
-    return lowest < RELEVANT_SLOWDOWN.factor && first >= RELEVANT_SLOWDOWN.factor * lowest;
+  listLivePods(metric).some(({ periods }) => {
+    const fastestRun = Math.min(...periods.map((_, i) => measureFirstRequests(periods.slice(i), WARM_RUN_REQUESTS)));
+    const start = measureFirstRequests(periods, START_REQUESTS);
+    return fastestRun < RELEVANT_SLOWDOWN.factor && start >= RELEVANT_SLOWDOWN.factor * fastestRun;
   });
 
-/**
- * True if a pod that was about as fast as stable has become slow, beside other slow pods. That is neither a warm-up nor
- * one slow node. A router's counts show it only if no pod was added in between.
- */
+/** A pod is about as fast as stable if, over at least `requests`, stable's latency is above `share` of the pod's. */
+const ABOUT_AS_FAST = { requests: 50, share: 0.88 } as const;
+
+const isAboutAsFastAsStable = (periods: readonly PodPeriod[]): boolean =>
+  sumPeriods(periods, 'requests') >= ABOUT_AS_FAST.requests &&
+  computeRelativeLatency(periods) * ABOUT_AS_FAST.share < 1;
+
+/** True if a pod was about as fast as stable from its start until some time before its latest period. */
+const wasPodFast = ({ periods }: LivePod): boolean =>
+  periods.some((_, count) => isAboutAsFastAsStable(periods.slice(0, count)));
+
+/** True if several pods are slow now, and one of them used to be fast. That is neither a warm-up nor one slow node. */
 export const haveFastPodsSlowedDown = (metric: Pick<MetricState, 'podHistory'>): boolean => {
   const slowPods = listLivePods(metric).filter(
-    ([, periods]) => computeRelativeLatency(periods.slice(-1)) >= RELEVANT_SLOWDOWN.factor,
+    ({ periods }) => computeRelativeLatency(periods.slice(-1)) >= RELEVANT_SLOWDOWN.factor,
   );
-  const wasFast = ([, periods]: (typeof slowPods)[number]): boolean =>
-    periods.some((_, count) => isAboutAsFastAsStable(periods.slice(0, count)));
   if (slowPods.length < 2) return false;
-  return slowPods.some(([name]) => isUnnamedPod(name)) ? slowPods.every(wasFast) : slowPods.some(wasFast);
+  // A router's counts are divided evenly, so one added cold pod makes all look slow. Its own entry was never fast.
+  return slowPods.some(({ name }) => isUnnamedPod(name)) ? slowPods.every(wasPodFast) : slowPods.some(wasPodFast);
 };

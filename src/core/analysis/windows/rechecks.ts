@@ -8,15 +8,16 @@ import type { Ms } from '../../../base/util/units.ts';
 export const MAX_RECHECK_MS: Ms = 2 * 60_000;
 
 /**
- * Returns the length of the period that a recheck decides on. Three scrape intervals hold two whole ones for each
- * scrape target. Hangs always get the longest time, because they change the request rate only a little.
+ * Returns the length of the period that a recheck decides on: the first step's interval, up to `MAX_RECHECK_MS`. Hangs
+ * always get that maximum, because they change the request rate only a little. It is never less than three scrape
+ * intervals, which hold two whole ones for each scrape target.
  */
 export const getRecheckDurationMs = ({ steps, timings }: Rollout['plan'], symptom: Symptom | undefined): Ms => {
   const wantedMs = symptom?.signal === 'unanswered' ? MAX_RECHECK_MS : (steps[0]?.intervalMs ?? 0);
   return Math.max(3 * timings.counterIntervalMs, Math.min(MAX_RECHECK_MS, wantedMs));
 };
 
-/** Returns the latest recheck in which this metric's signal continued at weight 0. */
+/** Returns the latest recheck, other than a control, in which this metric's signal continued at weight 0. */
 export const findExplainingRecheck = (
   { analysis: { rechecks = [] } }: Rollout,
   metric: string,
@@ -27,7 +28,7 @@ export const findExplainingRecheck = (
       outcome === 'continued' && control === undefined && rollbackReason.metric === metric && doubt.signal === signal,
   );
 
-/** Returns since when the canary has had its weight without a break. Infinity means that it still lacks it. */
+/** Returns when the canary last got its weight back: 0 if it never lost it, and Infinity while it still lacks it. */
 export const getLastRecheckEnd = ({ analysis }: Rollout): Ms => {
   const period = listPeriodsWithoutCanary(analysis).at(-1);
   return period === undefined ? 0 : (period.restoredAt ?? Number.POSITIVE_INFINITY);

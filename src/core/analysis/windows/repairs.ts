@@ -11,10 +11,12 @@ import { MIN_SHARE_OF_BROKEN_ROUTE } from '../statistics/tolerances.ts';
 const REPAIR = { factor: 1.5, logOdds: Math.log(20) } as const;
 
 /**
- * Returns, for each route that the canary repairs, the share of its requests that only stable fails. A failure is often
- * faster than the real work, so the latency comparison must allow for those requests.
+ * Returns, for each route that the canary repairs, the share of its requests that only stable fails. If stable fails
+ * 60% and the canary 10%, that is 0.5. A failure is often faster than the real work, so the latency comparison must
+ * allow for those requests.
  */
 export const measureRepairedShares = ({ analysis }: Pick<Rollout, 'analysis'>): ReadonlyMap<string, number> => {
+  // A latency metric has no failures by route, so they come from the first error metric that records them.
   const responses = analysis.metrics.find((metric) => metric.responsesByStep !== undefined)?.responsesByStep ?? [];
   const canary = addRouteCounts(responses.map((step) => step.canary));
   const stable = addRouteCounts(responses.map((step) => step.stable));
@@ -26,7 +28,7 @@ export const measureRepairedShares = ({ analysis }: Pick<Rollout, 'analysis'>): 
     });
     const [canaryRate, stableRate] = [toRate(canary), toRate(stable)];
     const share = stableRate.events / stableRate.exposure - canaryRate.events / canaryRate.exposure;
-    // A few requests show that a route takes longer than failing did, so its repair must not need more of them.
+    // A large difference needs no test. Otherwise a few requests could show the slowdown before they show the repair.
     const wasBroken = share >= MIN_SHARE_OF_BROKEN_ROUTE;
     const failsLessOften = scoreHigherRate(stableRate, canaryRate, REPAIR.factor) >= REPAIR.logOdds;
     if (wasBroken || failsLessOften) shares.set(route, share);

@@ -26,6 +26,7 @@ const findSickStablePod = (
   const failingPod = analysis.metrics.map(getKnownPod).find((pod) => pod?.symptom === 'errors');
   if (spec.kind === 'latency' && failingPod !== undefined) return failingPod;
 
+  // For a latency metric, `findSickPod` expects the summed latency in the field `failures`.
   const intervals = stableReadings.map(({ pod, from, to, requests, failures, counts }): PodInterval => {
     const failuresOrLatency = spec.kind === 'latency' ? sumOverRoutes(counts, LATENCY_SUM_KEY) : (failures[0] ?? 0);
     return { pod: pod ?? '', from, to, requests, failures: failuresOrLatency };
@@ -33,7 +34,7 @@ const findSickStablePod = (
   return findSickPod(spec, intervals);
 };
 
-/** Adds the sick pod that stable's history or recent scrapes show, if the metric has none yet. */
+/** Records a sick pod of stable if the metric has none yet, and restarts the estimates that included that pod. */
 export const recordSickPod = (
   rollout: Rollout,
   spec: PlannedCounter,

@@ -1,4 +1,8 @@
 // Measures the warm-up of fresh pods, and allows the version under test as much.
+//
+// A warm-up's `extraLatency` is a curve with one value for each age group: how much longer a request takes than on
+// stable, in multiples of stable's mean. With [2, 1], a pod's first 10 requests take 3 times as long, and the next 10
+// twice as long. Its `failures` is the number of failures of one pod in its first requests.
 
 import { FAILED_KEY, parseCountKey, toCountKey, WARM_UP_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
@@ -28,7 +32,10 @@ const WARM_UP_MARGIN = 1.5;
  */
 const CONFIRMATION = { standardErrors: 2.5, spread: 2 / 3 } as const;
 
-/** Returns the factor by which the latencies of two groups of requests may differ by chance. */
+/**
+ * Returns the factor by which the mean latencies of two groups of requests may differ by chance. This is a z-test on
+ * the logarithm of their ratio. Without `referenceRequests`, the second mean is exact, and 100 requests give 1.18.
+ */
 export const computeSignificantFactor = (requests: number, referenceRequests = Number.POSITIVE_INFINITY): number =>
   Math.exp(CONFIRMATION.standardErrors * CONFIRMATION.spread * Math.sqrt(1 / requests + 1 / referenceRequests));
 
@@ -36,7 +43,7 @@ export const NO_WARM_UP: WarmUp = { extraLatency: [], failures: 0 };
 
 const roundForStorage = (value: number): number => Number(value.toFixed(2));
 
-/** Returns how many of the requests that follow a pod's age fall into each age group. */
+/** Returns how many of a pod's next requests fall into each age group. At age 5, 20 requests give [5, 10, 5]. */
 const divideAmongAgeGroups = (age: number, requests: number): readonly number[] => {
   const finalAge = age + requests;
   const requestsByGroup: number[] = [];
@@ -50,14 +57,14 @@ const divideAmongAgeGroups = (age: number, requests: number): readonly number[] 
   return requestsByGroup;
 };
 
-/** A warm-up ends. Beyond the measured ages, it is taken to halve with each age group. */
+/** Returns a curve's value for an age group. A warm-up ends, so beyond the curve it halves with each group. */
 const getExtraLatency = (extraLatency: readonly number[], group: number): number =>
   extraLatency[group] ?? (extraLatency.at(-1) ?? 0) / 2 ** (group + 1 - extraLatency.length);
 
-/** Sums the extra latency of the requests that follow a pod's age, in multiples of stable's mean. */
+/** Sums the extra latency of a pod's next requests. With the curve [2, 1], its first 15 give 10 × 2 + 5 × 1 = 25. */
 export const sumExtraLatency = (extraLatency: readonly number[], age: number, requests: number): number =>
   divideAmongAgeGroups(age, requests).reduce(
-    (sum, share, group) => sum + share * getExtraLatency(extraLatency, group),
+    (sum, requestsInGroup, group) => sum + requestsInGroup * getExtraLatency(extraLatency, group),
     0,
   );
 
@@ -67,8 +74,8 @@ const combineCurves = (a: readonly number[], b: readonly number[], combine: (a: 
   );
 
 /**
- * Returns the warm-up that this rollout's controls or the last promoted release have shown. Failures are only allowed
- * after a control, because on a quiet service a pod's first requests are most of its requests.
+ * Returns the largest warm-up that this rollout's controls or the last promoted release have shown. Failures are only
+ * allowed after a control, because on a quiet service a pod's first requests are most of its requests.
  */
 export const getKnownWarmUp = ({ plan, analysis: { rechecks = [] } }: Rollout): WarmUp => {
   let known: WarmUp = { extraLatency: [], ...plan.serviceProfile?.warmUp, failures: 0 };
@@ -85,13 +92,13 @@ export const getKnownWarmUp = ({ plan, analysis: { rechecks = [] } }: Rollout): 
 };
 
 /** Counts the failures in the scrapes that hold a pod's first requests. */
-export const countFirstFailures = (periods: readonly PodPeriod[]): number =>
+const countFirstFailures = (periods: readonly PodPeriod[]): number =>
   sumPeriods(
     periods.filter(({ age }) => age < FIRST_REQUESTS),
     'failures',
   );
 
-/** Returns the mean extra latency of a request in each age group. */
+/** Returns the curve that these periods show. A period's extra latency is spread evenly over its requests. */
 const measureExtraLatency = (periods: readonly PodPeriod[]): readonly number[] => {
   const groups: { requests: number; latency: number }[] = [];
   for (const period of periods)
@@ -113,7 +120,10 @@ const MIN_ROUTE_REQUESTS = 20;
 
 const getExtraMean = ({ canaryMean, stableMean }: RouteLatency): number => Math.max(0, canaryMean - stableMean);
 
-/** Returns the extra latency of a request on each route, as a multiple of the extra latency on all routes. */
+/**
+ * Returns the extra latency of a request on each route, as a multiple of the mean over all routes. A route with few
+ * requests is listed only if it exceeds the factor that is assumed for a missing route.
+ */
 const measureRouteFactors = ({ podHistory, counts }: MetricState): NonNullable<WarmUp['routeFactors']> => {
   const routes = listRouteLatencies({ canary: podHistory?.counts ?? {}, stable: counts?.stable ?? {} }, 1);
   const requests = sumBy(routes, (route) => route.canaryRequests);
@@ -149,19 +159,20 @@ const listWholePodHistories = ({ podHistory }: MetricState): readonly (readonly 
     .filter((periods) => periods.length > 0);
 };
 
-/** Measures the warm-up of the pods in a metric's history. Returns null if the history lacks their first requests. */
+/** Measures the pods' curve or their failures, by the kind of metric. Returns null without their first requests. */
 export const measureWarmUp = (kind: PlannedCounter['kind'], metric: MetricState): WarmUp | null => {
   const pods = listWholePodHistories(metric);
   if (pods.length === 0) return null;
   if (kind === 'latency')
     return { extraLatency: measureExtraLatency(pods.flat()), routeFactors: measureRouteFactors(metric), failures: 0 };
-  const failuresPerPod = sumBy(pods, (periods) => countFirstFailures(periods)) / pods.length;
+  const failuresPerPod = sumBy(pods, countFirstFailures) / pods.length;
   return { ...NO_WARM_UP, failures: Math.min(FIRST_REQUESTS, roundForStorage(failuresPerPod)) };
 };
 
 /**
- * Takes off the slowness that stays, which may be that of the nodes or of the version. A warm-up may outlast the rollout,
- * so the latency is taken to fall once more by as much as it has in the last two age groups.
+ * Returns a curve without the slowness that stays, which may be that of the nodes or of the version. A warm-up may
+ * outlast the rollout, so the latency is taken to fall once more by as much as it has in the last two age groups. [5,
+ * 4, 3.5, 3] is thus taken to end at 2, which leaves [3, 2, 1.5, 1].
  */
 const withoutLastingSlowness = (extraLatency: readonly number[]): readonly number[] => {
   const last = extraLatency.at(-1) ?? 0;
@@ -171,8 +182,9 @@ const withoutLastingSlowness = (extraLatency: readonly number[]): readonly numbe
 };
 
 /**
- * Returns the warm-up to store for the next release, or null if the service has none. The canary is that release's old
- * version, and was watched for longer than a control. It never stores more than it was allowed.
+ * Returns the warm-up to store for the next release, or null if no control or earlier release has shown one. The curve
+ * is the canary's own, because the canary is that release's old version, and was watched for longer than a control. It
+ * is capped at what the canary was allowed.
  */
 export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
   const known = getKnownWarmUp(rollout);
@@ -188,18 +200,20 @@ export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
   return { ...known, extraLatency, failures: 0 };
 };
 
-/** Returns the extra latency that some requests of a pod may have, in multiples of stable's mean. */
+/** Returns the total extra latency that a pod's next requests may have, in multiples of stable's mean. */
 export const computeLatencyAllowance = (
   warmUp: WarmUp,
   { age, requests }: Pick<PodPeriod, 'age' | 'requests'>,
 ): number => WARM_UP_MARGIN * sumExtraLatency(warmUp.extraLatency, age, requests);
 
+/** Adds the allowance of a scrape's pods to its counts, from where the tests for a slowdown read it. */
 const withLatencyAllowance = (warmUp: WarmUp, { reading, pods }: AgedReading): ScrapeReading => {
   const requests = reading.requests / pods.length;
   const allowance = sumBy(pods, ({ age }) => computeLatencyAllowance(warmUp, { age, requests }));
   return { ...reading, counts: { ...reading.counts, [toCountKey(WARM_UP_KEY, '')]: allowance } };
 };
 
+/** Takes `excused` failures off a scrape. Each route loses the same share of its failures. */
 const withoutFailures = (reading: ScrapeReading, excused: number): ScrapeReading => {
   const [failures = 0] = reading.failures;
   const remainingShare = 1 - excused / failures;
@@ -210,7 +224,7 @@ const withoutFailures = (reading: ScrapeReading, excused: number): ScrapeReading
   return { ...reading, failures: [failures - excused], counts: Object.fromEntries(counts) };
 };
 
-/** Leaves out the failures that each pod may have in its first requests. */
+/** Returns the scrapes without excused failures. Each pod has one budget, for the scrapes with its first requests. */
 const withoutFirstFailures = (
   warmUp: WarmUp,
   { podHistory }: MetricState,
@@ -253,11 +267,13 @@ const countFailuresAboveRatio = (periods: readonly PodPeriod[], ratio: number): 
   sumPeriods(periods, 'failures') - ratio * sumPeriods(periods, 'requests');
 
 /**
- * Returns the failures per pod if a few failures at the pods' start make up at least half of those that the version has
- * beyond stable's rate. Otherwise returns null.
+ * Returns the mean failures per pod in their first requests, if the version's failures look like a cold start, and
+ * otherwise null. They do if the pods fail more often at first than later, and that excess is at least half of all
+ * failures beyond stable's rate.
  */
 export const findFailuresAtStart = (metric: MetricState): number | null => {
   const pods = listPodHistories(metric);
+  // A first scrape can hold many more requests than the first ones, and their failures are no cold start.
   if (pods.some((periods) => countFirstFailures(periods) > FIRST_REQUESTS)) return null;
   const periods = pods.flat();
   const first = periods.filter(({ age }) => age < FIRST_REQUESTS);
@@ -270,6 +286,9 @@ export const findFailuresAtStart = (metric: MetricState): number | null => {
   return isMostlyAtStart ? sumPeriods(first, 'failures') / pods.length : null;
 };
 
-/** A warm-up that was not measured on a route may add as much there as elsewhere, or multiply its latency as much. */
+/**
+ * Returns the multiple of the overall extra latency that a route may have if its warm-up was not measured. A warm-up
+ * may add the same time to every route, which gives 1, or multiply every route's latency. The larger one applies.
+ */
 export const assumeRouteFactor = (routeMean: number, overallMean: number): number =>
   Math.max(1, routeMean / overallMean);

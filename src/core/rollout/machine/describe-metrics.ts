@@ -9,7 +9,7 @@ import { computeAssumedProbeShare, toReportedCounts } from '../../../base/model/
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatNumber, formatRate } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { formatLatencyQuantile, getUserLatencyCounts, hasOnlyMeanLatency } from '../../analysis/figures.ts';
+import { formatLatencyQuantile, getReportedLatencyCounts, hasOnlyMeanLatency } from '../../analysis/figures.ts';
 import { getVersionUnderTest } from '../../analysis/samples.ts';
 import { describeStepLogErrors } from './logs.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
@@ -46,7 +46,7 @@ export const describeMetricState = (rollout: Rollout, state: MetricState, now: M
 /** Returns null without current data. The counts behind a quantile end when stable is updated. */
 const formatP99Latencies = (rollout: Rollout, spec: PlannedMetric, state: MetricState): string | null => {
   const { noDataSince, step } = state;
-  const counts = getUserLatencyCounts(state);
+  const counts = getReportedLatencyCounts(state);
   const isCurrent = noDataSince === null && step.canary.requests > 0 && getVersionUnderTest(rollout) === 'canary';
   if (spec.kind !== 'latency' || counts === undefined || !isCurrent) return null;
   const canary = formatLatencyQuantile(spec, counts.canary, 0.99);
