@@ -16,7 +16,7 @@ import { computeFailureRatio } from '../statistics/evidence.ts';
 import { hasFailureRatioRisen } from '../statistics/poisson.ts';
 import { listPodHistories, sumPeriods } from '../windows/pod-history.ts';
 
-/** Returns the control's counts if it fails too often for a warm-up. */
+/** Returns the control's counts if it fails too often for a warm-up. The pod histories are the control's. */
 export const findFailingControl = ({ pods }: Control, metrics: readonly MetricState[]): RequestCounts | null => {
   for (const metric of metrics) {
     const periods = listPodHistories(metric).flat();
@@ -37,6 +37,7 @@ export const findStalledControl = (metrics: readonly MetricState[]): number | nu
   const levels = metrics.map((metric) => {
     const periods = listPodHistories(metric).flatMap((pod) => pod.filter(({ age }) => age >= FIRST_REQUESTS));
     const requests = sumPeriods(periods, 'requests');
+    // `extraLatency` is a sum in multiples of stable's mean, so 10 requests at three times that mean give 20.
     return requests < FIRST_REQUESTS ? 1 : 1 + sumPeriods(periods, 'extraLatency') / requests;
   });
   return levels.find((level) => level >= STALLED_LATENCY_FACTOR) ?? null;
@@ -68,12 +69,12 @@ export const findHangingControl = (
     scrapes.filter(({ to }) => to > verifiedAt),
   );
   const { discoveryMs, graceMs } = HANGING_CONTROL;
-  const from =
-    own.length === 0
-      ? verifiedAt + discoveryMs + plan.timings.counterIntervalMs + plan.analysis.ignoreFirstMs
-      : Math.max(verifiedAt + graceMs, Math.min(...own.map((scrape) => scrape.from)));
+  const seriesDueAt = verifiedAt + discoveryMs + plan.timings.counterIntervalMs + plan.analysis.ignoreFirstMs;
+  const firstScrapeStart = Math.min(...own.map((scrape) => scrape.from));
+  const from = own.length === 0 ? seriesDueAt : Math.max(verifiedAt + graceMs, firstScrapeStart);
+  // Without any series of the control, stable's scrapes show how far the metrics have come.
   const to = (own.length === 0 ? stable : own).at(-1)?.to ?? 0;
-  // The service's traffic may have fallen since the canary was measured.
+  // The control should have the canary's earlier rate, unless stable's shows that the traffic has fallen since.
   const rateByWeight =
     weight < ALL_TRAFFIC ? (measureRequestsPerSecond(stable) * weight) / (ALL_TRAFFIC - weight) : Infinity;
   const expected = (Math.min(requestsPerSecond, rateByWeight) * (to - from)) / 1000;

@@ -1,4 +1,5 @@
-// For each symptom that a control can explain: how it is measured in the canary and in the control.
+// For each symptom that a control can explain: how it is measured in the canary and in the control. While a control
+// runs, a metric's pod histories and its `canary` counts are those of the control's pods.
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
@@ -43,7 +44,8 @@ export interface RunningControl {
   readonly metric: MetricState;
 }
 
-const countRequestsOfNewestPod = (metric: MetricState, pods = 1): number => {
+/** Returns the fewest requests that any pod has served, or 0 until this many pods have served some. */
+const countRequestsOfYoungestPod = (metric: MetricState, pods = 1): number => {
   const requests = listPodHistories(metric).map((periods) => sumPeriods(periods, 'requests'));
   return requests.length < pods ? 0 : Math.round(Math.min(...requests));
 };
@@ -51,6 +53,7 @@ const countRequestsOfNewestPod = (metric: MetricState, pods = 1): number => {
 const countRequests = (metric: MetricState): number =>
   Math.round(sumPeriods(listPodHistories(metric).flat(), 'requests'));
 
+/** Returns the pods' latency as a multiple of stable's. 10 requests at 3 times its mean sum to 20 `extraLatency`. */
 const measureLatency = (metric: MetricState): number => {
   const periods = listPodHistories(metric).flat();
   return 1 + sumPeriods(periods, 'extraLatency') / Math.max(1, sumPeriods(periods, 'requests'));
@@ -60,21 +63,27 @@ const measureLatency = (metric: MetricState): number => {
 const isControlFast = (control: SymptomLevel, canary: SymptomLevel): boolean =>
   control.level < Math.min(RELEVANT_SLOWDOWN.factor, 1 + Math.abs(canary.level - 1) / 2);
 
+/** True once a slow control has shown enough of its warm-up. */
 const hasSlowControlRunLongEnough = ({ canary, pods, laterHalf }: Control, metric: MetricState): boolean => {
   // A second scrape shows how the latency falls.
   if (listPodHistories(metric).some((periods) => periods.length < 2)) return false;
+  // Only the last control has `laterHalf`. It runs for as many requests as all canary pods had.
   if (laterHalf !== undefined) return countRequests(metric) >= laterHalf.requests;
   // The next pods will get older than the canary's did.
-  return countRequestsOfNewestPod(metric, pods) >= 2 * Math.max(FIRST_REQUESTS, canary.requests);
+  return countRequestsOfYoungestPod(metric, pods) >= 2 * Math.max(FIRST_REQUESTS, canary.requests);
 };
 
+/** A control counts as fast once each of its pods has served this many requests. */
+const MIN_REQUESTS_OF_FAST_POD = 4 * FIRST_REQUESTS;
+
+/** Measures a control's latency. A slow one also gives its warm-up, and each level that the canary has recorded. */
 const measureSlowControl = ({ control, metric }: RunningControl): ControlReading | null => {
   const { canary, pods, slowRoute, laterHalf } = control;
   const warmUp = measureWarmUp('latency', metric);
   if (warmUp === null) return null;
   const measured = { level: measureLatency(metric), requests: countRequests(metric) };
   if (isControlFast(measured, canary))
-    return { measured, isComplete: countRequestsOfNewestPod(metric, pods) >= 4 * FIRST_REQUESTS };
+    return { measured, isComplete: countRequestsOfYoungestPod(metric, pods) >= MIN_REQUESTS_OF_FAST_POD };
 
   const onRoute = slowRoute && measureRouteLevels(metric).get(slowRoute.route);
   const explanation = {
@@ -85,25 +94,32 @@ const measureSlowControl = ({ control, metric }: RunningControl): ControlReading
   return { measured, isComplete: hasSlowControlRunLongEnough(control, metric), explanation };
 };
 
+/** The level is the latency as a multiple of stable's. Pods that were fast and became slow are not warming up. */
 const slownessTest: ControlTest = {
   measureCanary: (_rollout, _spec, metric) =>
     haveFastPodsSlowedDown(metric)
       ? null
-      : { level: measureLatency(metric), requests: countRequestsOfNewestPod(metric) },
+      : { level: measureLatency(metric), requests: countRequestsOfYoungestPod(metric) },
   measureControl: (_rollout, running) => measureSlowControl(running),
 };
 
 /** A pod's first age groups may hold a short cold start, which says nothing about its later requests. */
 const COLD_START_GROUPS = 3;
 
-/** Returns the canary's latency as a multiple of what its control's warm-up allows. */
+/**
+ * Returns the canary's latency as a multiple of what its control's warm-up allows, or 1 for another symptom. The
+ * allowance is a sum of extra latency, in multiples of stable's mean. If 100 requests are allowed 50, they may take 1.5
+ * times as long as on stable, and a canary that takes 3 times as long gives 2.
+ */
 export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_UP }: Control): number => {
   if (symptom !== 'slowness') return 1;
-  // A control may run out of time before it is as old as the canary. Its last age group then stands for the next too.
+  // Beyond its last age group, a warm-up is taken to halve with each group. But a control may run out of time before it
+  // is as old as the canary, so its last group is repeated once before the halving starts.
   const extraLatency = [...warmUp.extraLatency];
   if (extraLatency.length > COLD_START_GROUPS) extraLatency.push(extraLatency.at(-1) ?? 0);
   const requests = Math.max(1, canary.requests);
-  const allowedLevel = 1 + computeLatencyAllowance({ ...warmUp, extraLatency }, { age: 0, requests }) / requests;
+  const allowance = computeLatencyAllowance({ ...warmUp, extraLatency }, { age: 0, requests });
+  const allowedLevel = 1 + allowance / requests;
   return canary.level / allowedLevel;
 };
 
@@ -121,10 +137,11 @@ export const hasControlOvertakenCanary = ({ laterHalf }: Control): boolean =>
 export const isSlownessUnlikeControl = (control: Control): boolean =>
   hasCanaryMissedWarmUp(control) || hasControlOvertakenCanary(control) || isRouteSlowOnlyInCanary(control);
 
+/** The level is the number of failures at each pod's start. A control with half of the canary's has the symptom. */
 const firstFailuresTest: ControlTest = {
   measureCanary: (_rollout, _spec, metric) => {
     const level = findFailuresAtStart(metric);
-    return level === null ? null : { level, requests: countRequestsOfNewestPod(metric) };
+    return level === null ? null : { level, requests: countRequestsOfYoungestPod(metric) };
   },
   measureControl: (_, { control: { canary, pods }, metric }) => {
     const warmUp = measureWarmUp('counted', metric);
@@ -133,7 +150,7 @@ const firstFailuresTest: ControlTest = {
     const hasSymptom = measured.level >= canary.level / 2;
     // A control that fails must also show when that ends.
     const minRequests = hasSymptom ? FIRST_REQUESTS + measured.level : Math.min(FIRST_REQUESTS, canary.requests);
-    const isComplete = countRequestsOfNewestPod(metric, pods) >= minRequests;
+    const isComplete = countRequestsOfYoungestPod(metric, pods) >= minRequests;
     return { measured, isComplete, ...(hasSymptom && { explanation: { warmUp } }) };
   },
 };
@@ -151,7 +168,7 @@ const countConcurrentResponses = ({ recentScrapes }: MetricState, since: Ms) => 
   return { canary: count(canary), stable: count(stable) };
 };
 
-/** The level is the share of the responses that the weight should yield, and `requests` is their number. */
+/** At a weight of 20%, 400 responses of stable predict 100 `requests`. 60 of the canary give a `level` of 0.6. */
 const toResponseLevel = (counts: Readonly<Record<VersionRole, number>>, weight: number): SymptomLevel => {
   const requests = (counts.stable * weight) / (ALL_TRAFFIC - weight);
   return { level: counts.canary / requests, requests };
@@ -162,6 +179,30 @@ const toRate = ({ level, requests }: SymptomLevel): EventRate => ({ events: leve
 /** The control's responses must exceed the canary's by this factor, with this log-likelihood ratio. */
 const MORE_RESPONSES = { factor: 1 / MIN_ANSWERED_SHARE, logOdds: Math.log(20) } as const;
 
+/**
+ * Measures a control's responses. If it has clearly more than the canary, the canary's are missing by its own fault.
+ * Otherwise the rest bypass the route, and `routedShare` is the part that takes it. Returns null while neither shows.
+ */
+const measureControlResponses = ({ stage }: Rollout, { control, metric }: RunningControl): ControlReading | null => {
+  const { canary, weight, pods } = control;
+  const counts = countConcurrentResponses(metric, stage.verifiedAt ?? stage.since);
+  if (counts.stable === 0 || listPodHistories(metric).length < pods) return null;
+  const measured = toResponseLevel(counts, weight);
+  // The score takes the expected responses for exact, but they come from stable's count, which is small at a high
+  // weight. Scaling the score by stable's share of the traffic allows for that noise.
+  const stableShare = 1 - weight / ALL_TRAFFIC;
+  const logOdds = scoreHigherRate(toRate(measured), toRate(canary), MORE_RESPONSES.factor) * stableShare;
+  if (logOdds >= MORE_RESPONSES.logOdds) return { measured, isComplete: true };
+
+  const shareOfResponses = counts.canary / (counts.canary + counts.stable);
+  const routedShare = Math.min(1, (shareOfResponses * ALL_TRAFFIC) / weight);
+  const isPrecise = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
+  // A control that is nearer to its full share than to the canary's may yet prove to have more.
+  const isComplete = isPrecise && measured.level <= (1 + canary.level) / 2;
+  const hasShortfall = scorePoissonShortfall(counts.canary, measured.requests) >= MORE_RESPONSES.logOdds;
+  return isComplete || hasShortfall ? { measured, isComplete, explanation: { routedShare } } : null;
+};
+
 const missingResponsesTest: ControlTest = {
   measureCanary: ({ plan, traffic, record }, _, metric) => {
     const step = metric.traffic?.countsByStep.find((entry) => entry.step === record.steps.length - 1);
@@ -170,30 +211,19 @@ const missingResponsesTest: ControlTest = {
     const hasFinding = metric.verdict.recheckCause !== undefined && step !== undefined && step.stable > 0;
     return canCompare && hasFinding ? toResponseLevel(step, traffic.desired.canary) : null;
   },
-  measureControl: ({ stage }, { control: { canary, weight, pods }, metric }) => {
-    const counts = countConcurrentResponses(metric, stage.verifiedAt ?? stage.since);
-    if (counts.stable === 0 || listPodHistories(metric).length < pods) return null;
-    const measured = toResponseLevel(counts, weight);
-    // Stable's count is the smaller one at a high weight, and then limits the precision.
-    const logOdds =
-      scoreHigherRate(toRate(measured), toRate(canary), MORE_RESPONSES.factor) * (1 - weight / ALL_TRAFFIC);
-    if (logOdds >= MORE_RESPONSES.logOdds) return { measured, isComplete: true };
-    const routedShare = Math.min(1, ((counts.canary / (counts.canary + counts.stable)) * ALL_TRAFFIC) / weight);
-    const isPrecise = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
-    // A control that is nearer to its full share than to the canary's may yet prove to have more.
-    const isComplete = isPrecise && measured.level <= (1 + canary.level) / 2;
-    const hasShortfall = scorePoissonShortfall(counts.canary, measured.requests) >= MORE_RESPONSES.logOdds;
-    return isComplete || hasShortfall ? { measured, isComplete, explanation: { routedShare } } : null;
-  },
+  measureControl: measureControlResponses,
 };
 
-/** Probes are left in, because both versions get as many, and subtracting them would hide how much the counts vary. */
+/**
+ * Returns a trickle's successes as a share of the expected ones. Probes are left in, because both versions get as many,
+ * and subtracting them would hide how much the counts vary.
+ */
 const measureSuccesses = (rollout: Rollout, spec: PlannedCounter, metric: MetricState, since: Ms): SymptomLevel => {
   const { withProbes, expected } = countTrickleSuccesses(rollout, spec, metric, since);
   return { level: withProbes / Math.max(1, expected), requests: expected };
 };
 
-/** A trickle is too thin to measure the share that takes the route, so a control that is silent too explains nothing. */
+/** A silent control excuses the canary with an empty explanation. A trickle is too thin to measure a routed share. */
 const silenceTest: ControlTest = {
   measureCanary: (rollout, spec, metric) => measureSuccesses(rollout, spec, metric, rollout.stage.since),
   measureControl: (rollout, { control, spec, metric }) => {

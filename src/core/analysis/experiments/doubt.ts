@@ -68,8 +68,9 @@ const wasScrapedSinceRecheck = (rollout: Rollout, metric: MetricState): boolean 
   computeObservedMs(metric, getLastRecheckEnd(rollout), rollout.plan.timings.counterIntervalMs) > 0;
 
 /**
- * Returns how much of a symptom's count makes one independent event. A sum of latencies is not a count of events. It
- * varies as much as one, if the standard deviation of latency is twice its mean.
+ * Returns how much of a symptom's count makes one independent event, so that Poisson tests apply. For a sum of
+ * latencies, that is 4 times their mean. In that unit its variance equals its value, as a Poisson count's does, if the
+ * standard deviation of latency is twice its mean.
  */
 const computeSymptomEventSize = (counts: RouteCounts, symptom: Symptom): number => {
   if (symptom.countKind !== LATENCY_SUM_KEY) return 1;
@@ -77,10 +78,11 @@ const computeSymptomEventSize = (counts: RouteCounts, symptom: Symptom): number 
   return mean > 0 && Number.isFinite(mean) ? 4 * mean : 1;
 };
 
-/** A healthy level of 0 is raised, because one stray event at weight 0 would otherwise be infinite evidence. */
+/** Raises a healthy level near 0, because one stray event at weight 0 would otherwise be infinite evidence. */
 export const getPositiveHealthyLevel = ({ healthyLevel, degradedLevel }: Doubt): number =>
   Math.max(healthyLevel, degradedLevel / 20);
 
+/** Returns a symptom's count per request: the share of requests that have it, or their mean latency. */
 const computeSymptomLevel = (counts: RouteCounts, symptom: Symptom): number =>
   countSymptom(counts, symptom) / Math.max(1, countAllRequests(counts));
 
@@ -104,6 +106,7 @@ export const isSymptomExplained = (rollout: Rollout, metric: MetricState, sympto
   const baseline = findExplainingRecheck(rollout, metric.name, symptom.signal)?.baseline?.counts;
   if (baseline === undefined) return false;
   const rates = compareWithRecheck(rollout, metric, symptom, baseline);
+  // The explanation stands until new scrapes show that the symptom has clearly grown.
   return rates === null || scoreHigherRate(rates.current, rates.before, MIN_TOTAL_RISE) < MIN_LOG_ODDS_OF_CHANGE;
 };
 
@@ -130,6 +133,7 @@ const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCo
     (scrape) => isCurrentScrape(rollout, metric, scrape) && scrape.from >= getLastRecheckEnd(rollout),
   );
 
+/** At weight 0, the service falls to stable's level if the canary is the cause. Otherwise it keeps its current one. */
 const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
   // During a recheck, stable also had the canary's clients.
   const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
@@ -147,11 +151,12 @@ const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Sy
 const hasTotalRisen = ({ degradedLevel, healthyLevel }: Doubt): boolean =>
   degradedLevel > MIN_TOTAL_RISE * healthyLevel;
 
-/** True if a recheck would have enough requests to tell the two levels of a symptom apart. */
+/** True if a recheck would have enough requests to recognise a symptom that continues. This is a power estimate. */
 const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt: Doubt): boolean => {
   if (!hasTotalRisen(doubt)) return false;
-  const requests =
-    computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan, doubt) - plan.timings.counterIntervalMs);
+  // The first scrape of a recheck began before it, and does not count.
+  const countedMs = getRecheckDurationMs(plan, doubt) - plan.timings.counterIntervalMs;
+  const requests = computeServiceRequestRate(metric, 0) * countedMs;
   const exposure = requests / (doubt.countPerEvent ?? 1);
   const logOdds = computePoissonLogLikelihoodRatio(
     doubt.degradedLevel * exposure,
@@ -163,48 +168,74 @@ const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt
 /** True between a recheck at full load and the return of the weight. The evidence is then still that of full load. */
 const isReturningToFullLoad = (rollout: Rollout): boolean => {
   const wasAtFullLoad = rollout.phase === 'promoting' || rollout.plan.steps[rollout.step]?.weight === ALL_TRAFFIC;
-  return wasAtFullLoad && getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY;
+  const isWeightStillAway = getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY;
+  return wasAtFullLoad && isWeightStillAway;
 };
 
+/** True if the weights, and not a selector switch, give the version under test all traffic. */
+const hasFullWeight = ({ plan, traffic }: Rollout, { versionUnderTest }: MetricState): boolean =>
+  traffic.desired.canary === (versionUnderTest === 'canary' ? ALL_TRAFFIC : 0) && plan.target.selectors === undefined;
+
+/** True if the router picks a version for each request, and stable serves at the same time. */
+const areRequestsSplitAtRandom = (rollout: Rollout): boolean =>
+  !hasStickySessions(rollout.plan.target) &&
+  rollout.traffic.desired.canary < ALL_TRAFFIC &&
+  !isReturningToFullLoad(rollout);
+
+/** A degraded level of 0 leaves a recheck nothing to observe, so the evidence decides alone. */
+const toAssessment = (doubt: Doubt): SymptomAssessment =>
+  doubt.degradedLevel > 0 ? { kind: 'doubtful', doubt } : { kind: 'certain' };
+
 /**
- * Assesses a finding that only the canary shows. Errors are the new version's fault if the router picks a version for
- * each request, and stable serves at the same time. Every other finding can come from one client, or from an incident.
+ * Assesses a symptom between a recheck and the next scrapes. A control has not changed the service, and a finding that
+ * has returned at full load must not wait for more scrapes. Both keep their levels from before. Any other one waits.
  */
-export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Symptom): SymptomAssessment => {
-  const { plan, traffic, step } = rollout;
-  const isCanaryTested = metric.versionUnderTest === 'canary';
-  if (traffic.desired.canary === (isCanaryTested ? ALL_TRAFFIC : 0) && plan.target.selectors === undefined) {
-    const usualLevel = computeSymptomLevel(sumReferenceCounts(metric), symptom);
-    const incident = compareWithRecurringIncidents(plan, metric, symptom, usualLevel);
-    if (incident !== 'lasts-longer') return { kind: incident === 'may-end' ? 'unmeasured' : 'explained' };
-  }
-  if (!isCanaryTested) return { kind: 'certain' };
-  const isSticky = hasStickySessions(plan.target);
-  const isTrafficSplit = traffic.desired.canary < ALL_TRAFFIC && !isReturningToFullLoad(rollout);
-  if (symptom.signal === 'errors' && !isSticky && isTrafficSplit) return { kind: 'certain' };
-  if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
-  const lastRecheck = rollout.analysis.rechecks?.at(-1);
-  if (lastRecheck !== undefined && !wasScrapedSinceRecheck(rollout, metric)) {
-    // A control has not changed the service, and a finding that has returned at full load must not wait for more
-    // scrapes. Both keep the levels from before.
-    const hasLevels = lastRecheck.control !== undefined || lastRecheck.outcome === 'recovered';
-    const isSameFinding =
-      lastRecheck.doubt.signal === symptom.signal && lastRecheck.rollbackReason.metric === metric.name;
-    if (!hasLevels || !isSameFinding) return { kind: 'unmeasured' };
-    return lastRecheck.doubt.degradedLevel > 0 ? { kind: 'doubtful', doubt: lastRecheck.doubt } : { kind: 'certain' };
-  }
-  const doubt = measureSymptomLevels(rollout, metric, symptom);
-  if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
+const assessBeforeNewScrapes = (recheck: Recheck, metric: MetricState, symptom: Symptom): SymptomAssessment => {
+  const keepsLevels = recheck.control !== undefined || recheck.outcome === 'recovered';
+  const isSameFinding = recheck.doubt.signal === symptom.signal && recheck.rollbackReason.metric === metric.name;
+  return keepsLevels && isSameFinding ? toAssessment(recheck.doubt) : { kind: 'unmeasured' };
+};
+
+/** Assesses a symptom of the canary that raises the service's total too little for a reliable recheck. */
+const assessFaintSymptom = (rollout: Rollout, metric: MetricState, doubt: Doubt): SymptomAssessment => {
+  const { plan, step } = rollout;
   // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.
-  if (traffic.desired.canary === ALL_TRAFFIC && plan.target.selectors === undefined) {
+  if (hasFullWeight(rollout, metric)) {
     if (hasTotalRisen(doubt)) return { kind: 'doubtful', doubt };
     return { kind: countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0 ? 'too-small' : 'unmeasured' };
   }
-  // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom. Those wait for a higher
-  // weight.
-  if (!isSticky && symptom.signal !== 'client-errors') return { kind: 'certain' };
+  // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom.
+  const mayBeOneClient = doubt.signal === 'client-errors' || hasStickySessions(plan.target);
+  if (!mayBeOneClient) return { kind: 'certain' };
+  // A higher weight makes a real fault larger. In the last step, a weak recheck is better than none.
   if (step < plan.steps.length - 1) return { kind: 'too-small' };
-  // In the last step, a recheck that may show too little is still better than none.
   const degradedLevel = Math.max(doubt.degradedLevel, MIN_RECHECKED_RISE * doubt.healthyLevel);
-  return degradedLevel > 0 ? { kind: 'doubtful', doubt: { ...doubt, degradedLevel } } : { kind: 'certain' };
+  return toAssessment({ ...doubt, degradedLevel });
+};
+
+/**
+ * Says whether a finding against the version under test may come from one client or an incident. If it is `certain`,
+ * the evidence decides alone. If it is `doubtful`, a recheck comes first. `unmeasured` holds the weight, while
+ * `explained` and `too-small` do not count against the version.
+ */
+export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Symptom): SymptomAssessment => {
+  // No other version serves at the same time, so the symptom must outlast the service's recurring incidents.
+  if (hasFullWeight(rollout, metric)) {
+    const usualLevel = computeSymptomLevel(sumReferenceCounts(metric), symptom);
+    const incident = compareWithRecurringIncidents(rollout.plan, metric, symptom, usualLevel);
+    if (incident === 'may-end') return { kind: 'unmeasured' };
+    if (incident === 'has-ended') return { kind: 'explained' };
+  }
+  // Taking the canary's traffic away cannot test the updated stable.
+  if (metric.versionUnderTest !== 'canary') return { kind: 'certain' };
+  // With a random split, the errors of a client or an incident would show on stable too.
+  if (symptom.signal === 'errors' && areRequestsSplitAtRandom(rollout)) return { kind: 'certain' };
+  if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
+
+  const lastRecheck = rollout.analysis.rechecks?.at(-1);
+  if (lastRecheck !== undefined && !wasScrapedSinceRecheck(rollout, metric))
+    return assessBeforeNewScrapes(lastRecheck, metric, symptom);
+  const doubt = measureSymptomLevels(rollout, metric, symptom);
+  if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
+  return assessFaintSymptom(rollout, metric, doubt);
 };

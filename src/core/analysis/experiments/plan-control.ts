@@ -23,8 +23,10 @@ const listControls = ({ analysis: { rechecks = [] } }: Rollout): readonly Contro
 /** True if a canary pod has served more requests than a control that was still warming up when it ended. */
 const havePodsOutlivedControl = ({ analysis }: Rollout, { warmUp, measured, pods }: Control): boolean => {
   const ages = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
+  // An extra latency of 0.5 in the control's last age group means that it ended at 1.5 times stable's latency.
   const wasWarmingUp = 1 + (warmUp?.extraLatency.at(-1) ?? 0) >= RELEVANT_SLOWDOWN.factor;
-  return wasWarmingUp && ages.some(({ requests }) => requests > (measured?.requests ?? 0) / pods);
+  const requestsPerControlPod = (measured?.requests ?? 0) / pods;
+  return wasWarmingUp && ages.some(({ requests }) => requests > requestsPerControlPod);
 };
 
 /** Returns the control for a symptom if the canary's pods have replaced it, and are still comparable with it. */
@@ -60,22 +62,26 @@ export const canRunControl = (rollout: Rollout, spec: PlannedCounter, symptom: C
 const needsLastControl = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
   const doubt = findSlowdownDoubt(rollout, spec, metric);
   if (doubt === null || !canReplaceCanary(rollout, spec)) return false;
-  if (listControls(rollout).some(({ laterHalf }) => laterHalf !== undefined)) return false;
+  // Only the last control records `laterHalf`.
+  const hasLastControlRun = listControls(rollout).some(({ laterHalf }) => laterHalf !== undefined);
+  if (hasLastControlRun) return false;
   const comparableControl = findControlBeforePods(rollout, 'slowness');
-  // The hold makes the pods older than any control was. That alone must not cause a rollback.
+  // A hold makes the pods older than any control was. If no ordinary control is left, that must not cause a rollback.
   if (comparableControl === null) return doubt.experiment === 'control' || !canRunControl(rollout, spec, 'slowness');
   // A longer control cannot explain more than one that was already too fast.
   return doubt.experiment === 'control' && computeUnexplainedSlowdown(comparableControl) < RELEVANT_SLOWDOWN.factor;
 };
 
+/** Returns what a control must measure, or null. A verdict has no `cause` if the error rate or latency failed it. */
 const findControlledSymptom = (
   { stage }: Rollout,
   { kind, judge }: PlannedCounter,
   { verdict: { cause, evidenceScore, recheckCause } }: MetricState,
 ): Control['symptom'] | null => {
   if (stage.name === 'trickle' && ['no-users', 'unanswered', 'client-errors'].includes(cause ?? '')) return 'silence';
-  // A query's threshold applies whatever the cause.
-  if (judge !== 'comparison' && evidenceScore === null && recheckCause === undefined) return null;
+  // A query's threshold applies whatever the cause. Its breach has neither an evidence score nor a doubt.
+  const isThresholdBreach = judge !== 'comparison' && evidenceScore === null && recheckCause === undefined;
+  if (isThresholdBreach) return null;
   if (cause === 'unanswered') return 'missing-responses';
   if (cause !== undefined && cause !== 'per-route') return null;
   return kind === 'latency' ? 'slowness' : 'first-failures';

@@ -17,18 +17,36 @@ import { scoreHigherRate } from '../statistics/poisson.ts';
 import { getRecheckDurationMs, MAX_DEGRADED_HOLD_MS } from '../windows/rechecks.ts';
 import { getPositiveHealthyLevel } from './doubt.ts';
 
-/** With this log-likelihood ratio, a symptom has clearly stopped. */
+/** With this log-likelihood ratio, a symptom has clearly stopped or continued. */
 const CLEAR_LOG_ODDS = Math.log(1000);
 /** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
 const MIN_LOG_ODDS_CONTINUED = Math.log(10);
-const MIN_LOG_ODDS_RATE_RECOVERED = Math.log(5);
+const MIN_LOG_ODDS_RECOVERED = Math.log(5);
 /** Stable gets this long to recover from data that the canary wrote, however often it is scraped. */
 const MIN_OUTAGE_RECHECK_MS: Ms = 20_000;
 
+/** A recheck whose weight of 0 has been in effect since `since`, with the metric whose finding it tests. */
+interface RunningRecheck {
+  readonly rollout: Rollout;
+  readonly metric: MetricState;
+  readonly doubt: Doubt;
+  readonly since: Ms;
+  /** The planned length of the recheck. */
+  readonly durationMs: Ms;
+  /** True if stable failed beside a healthy canary. Every second at weight 0 then prolongs the outage. */
+  readonly isStableOutage: boolean;
+}
+
+type RecheckResult = Pick<Recheck, 'outcome' | 'baseline'>;
+
 /**
  * Returns the Poisson log-likelihood ratio for the degraded level against the healthy one, in the scrapes since a time.
+ * It is positive if the symptom continues, and 0 without scrapes. The levels of `unanswered` are responses per
+ * millisecond, and all others are counts per request.
  */
-const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, observedMs: Ms): number => {
+const scoreSymptomContinued = ({ rollout, metric, doubt }: RunningRecheck, since: Ms): number => {
+  const observedMs = computeObservedMs(metric, since, rollout.plan.timings.counterIntervalMs);
+  if (observedMs === 0) return 0;
   const healthy = getPositiveHealthyLevel(doubt);
   const score = (count: number, exposure: number): number =>
     (count * Math.log(doubt.degradedLevel / healthy) - exposure * (doubt.degradedLevel - healthy)) /
@@ -42,7 +60,7 @@ const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, obs
 export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
   Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan, undefined)) + plan.timings.noDataTimeoutMs;
 
-/** Without a healthy stable beside the canary, the symptom may be an incident that ends during the recheck by chance. */
+/** Without a healthy stable beside the canary, the symptom may be an incident that ends in the recheck by chance. */
 const mustSymptomReturn = (rollout: Rollout, { signal }: Doubt): boolean =>
   signal === 'overload' || isRecheckAtFullLoad(rollout);
 
@@ -62,54 +80,66 @@ export const hasStableRecoveredToo = (
   return scoreHigherRate(toRate(metric.counts?.stable ?? {}), toRate(alone), 1) >= MIN_LOG_ODDS_CONTINUED;
 };
 
+/** Returns the service's counts at weight 0, and the time in which it serves that many requests. */
 const measureBaseline = (metric: MetricState, since: Ms): Recheck['baseline'] => {
   const counts = sumServiceCounts(metric, ({ from }) => from >= since);
   return { counts, ms: countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since)) };
 };
 
+const buildEndedResult = ({ rollout, doubt }: RunningRecheck): RecheckResult => ({
+  outcome: mustSymptomReturn(rollout, doubt) ? 'recovered' : 'stopped',
+  baseline: null,
+});
+
+/** Returns when a recheck ends at the latest. An overloaded dependency may need minutes to work off its backlog. */
+const getRecheckEnd = ({ rollout, doubt, since, durationMs, isStableOutage }: RunningRecheck, score: number): Ms => {
+  const continuesAfterFullLoad = isRecheckAtFullLoad(rollout) && score >= MIN_LOG_ODDS_CONTINUED;
+  const mayBeOverloaded = doubt.signal === 'overload' || continuesAfterFullLoad;
+  return since + Math.max(durationMs, mayBeOverloaded && !isStableOutage ? MAX_DEGRADED_HOLD_MS : 0);
+};
+
+/** Decides a recheck that has had its planned length, or returns null to extend it. `score` covers all of it. */
+const decideAfterPlannedLength = (running: RunningRecheck, score: number, now: Ms): RecheckResult | null => {
+  const { rollout, metric, doubt, since, durationMs, isStableOutage } = running;
+  const { counterIntervalMs, noDataTimeoutMs } = rollout.plan.timings;
+  // A slow recovery shows only in the last scrapes.
+  const lateScore = scoreSymptomContinued(running, now - Math.max(durationMs / 2, 2 * counterIntervalMs));
+  if (lateScore <= -CLEAR_LOG_ODDS) return buildEndedResult(running);
+
+  const endsAt = getRecheckEnd(running, score);
+  if (now < endsAt) return null;
+  const lastScrapeAt = metric.recentScrapes?.readings.stable.at(-1)?.to ?? 0;
+  const hasData = computeObservedMs(metric, since, counterIntervalMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
+  if (!hasData) return now < endsAt + noDataTimeoutMs ? null : { outcome: 'no-data', baseline: null };
+
+  // An unclear score counts against the canary, with two exceptions. The request rate also drifts by itself, and a
+  // rollback to a broken stable is the worst outcome.
+  const mustClearlyRecover = doubt.signal === 'unanswered' || isStableOutage;
+  const minScoreToContinue = mustClearlyRecover ? -MIN_LOG_ODDS_RECOVERED : MIN_LOG_ODDS_CONTINUED;
+  if (score < minScoreToContinue) return buildEndedResult(running);
+  return { outcome: 'continued', baseline: measureBaseline(metric, since) };
+};
+
 /**
  * Returns the outcome of a recheck whose weight of 0 has been in effect since `since`, or null while it must go on. A
- * symptom only counts as continued at the end of the recheck, because a service may need time to recover.
+ * symptom that has clearly stopped ends it at once. One that continues does so only in an outage of stable, because a
+ * service may need time to recover.
  */
 export const findRecheckOutcome = (
   rollout: Rollout,
   { doubt, rollbackReason }: Recheck,
   since: Ms,
   now: Ms,
-): Pick<Recheck, 'outcome' | 'baseline'> | null => {
-  const { plan, analysis } = rollout;
-  const metric = analysis.metrics.find(({ name }) => name === rollbackReason.metric);
+): RecheckResult | null => {
+  const metric = rollout.analysis.metrics.find(({ name }) => name === rollbackReason.metric);
   if (metric === undefined) return { outcome: 'stopped', baseline: null };
-  const { counterIntervalMs } = plan.timings;
-  const durationMs = getRecheckDurationMs(plan, doubt);
-  const mustReturn = mustSymptomReturn(rollout, doubt);
-  const symptomEnded = { outcome: mustReturn ? 'recovered' : 'stopped', baseline: null } as const;
-  const scoreSince = (start: Ms): number => {
-    const observedMs = computeObservedMs(metric, start, counterIntervalMs);
-    return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
-  };
-
-  const score = scoreSince(since);
-  if (score <= -CLEAR_LOG_ODDS) return symptomEnded;
-  // Beside a healthy canary, every second at weight 0 prolongs stable's outage.
+  const durationMs = getRecheckDurationMs(rollout.plan, doubt);
   const isStableOutage = rollbackReason.cause === 'breaks-stable';
+  const running: RunningRecheck = { rollout, metric, doubt, since, durationMs, isStableOutage };
+
+  const score = scoreSymptomContinued(running, since);
+  if (score <= -CLEAR_LOG_ODDS) return buildEndedResult(running);
   if (isStableOutage && score >= CLEAR_LOG_ODDS && now - since >= MIN_OUTAGE_RECHECK_MS)
     return { outcome: 'continued', baseline: null };
-  if (now - since < durationMs) return null;
-  const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterIntervalMs));
-  if (lateScore <= -CLEAR_LOG_ODDS) return symptomEnded;
-
-  // An overloaded dependency may need minutes to work off its backlog.
-  const needsRecovery = doubt.signal === 'overload' || (mustReturn && score >= MIN_LOG_ODDS_CONTINUED);
-  const endsAt = since + Math.max(durationMs, needsRecovery && !isStableOutage ? MAX_DEGRADED_HOLD_MS : 0);
-  if (now < endsAt) return null;
-  const lastScrapeAt = metric.recentScrapes?.readings.stable.at(-1)?.to ?? 0;
-  const hasData = computeObservedMs(metric, since, counterIntervalMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
-  if (!hasData) return now < endsAt + plan.timings.noDataTimeoutMs ? null : { outcome: 'no-data', baseline: null };
-
-  // The request rate also drifts by itself, and a rollback to a broken stable is the worst outcome. Both must clearly
-  // recover to count against the canary.
-  const minScore =
-    doubt.signal === 'unanswered' || isStableOutage ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
-  return score < minScore ? symptomEnded : { outcome: 'continued', baseline: measureBaseline(metric, since) };
+  return now - since < durationMs ? null : decideAfterPlannedLength(running, score, now);
 };

@@ -30,12 +30,13 @@ const isInLastSteps = ({ phase, stage, plan, step }: Rollout): boolean =>
   hasStageFlag(stage, 'holdsStep') &&
   plan.steps.slice(step + 1).every(({ weight }) => weight === ALL_TRAFFIC);
 
-/** The hold has time of its own, because a warm-up may have used up the time that all steps share. */
+/** The hold has a `no-data-timeout` of its own, because a warm-up may have used up the one that all steps share. */
 const canHoldLonger = ({ stage, plan, step }: Rollout, { sampledAt }: MetricState): boolean => {
   const elapsedMs = (sampledAt ?? 0) - (stage.verifiedAt ?? stage.since);
   return elapsedMs < (plan.steps[step]?.intervalMs ?? 0) + plan.timings.noDataTimeoutMs;
 };
 
+/** True if the last control, which alone records `laterHalf`, was as slow as the canary. */
 const wasOldVersionAsSlow = ({ analysis: { rechecks = [] } }: Rollout): boolean =>
   rechecks.some(({ control, outcome }) => control?.laterHalf !== undefined && outcome === 'continued');
 
@@ -45,7 +46,7 @@ export interface SlowdownDoubt {
   readonly factor: number;
 }
 
-/** Returns null if the canary is not slow, if that is explained, or if a later step can still show it. */
+/** Returns the next experiment for a canary that is slow in its last step, or null if it is fast or excused. */
 export const findSlowdownDoubt = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -59,9 +60,9 @@ export const findSlowdownDoubt = (
 
   // The pods' history has no buckets, so only the profile can tell a slowdown from a few long requests.
   const profile = metric.latencyProfiles?.settledCounts ?? {};
-  const withoutWarmUp = { ...profile, [toCountKey(WARM_UP_KEY, '')]: 0 };
+  const withoutWarmUpAllowance = { ...profile, [toCountKey(WARM_UP_KEY, '')]: 0 };
   const repairedShares = measureRepairedShares(rollout);
-  if (findOverallSlowdown(spec, withoutWarmUp, repairedShares) === null) return null;
+  if (findOverallSlowdown(spec, withoutWarmUpAllowance, repairedShares) === null) return null;
 
   const experiment = chooseSlowdownExperiment({
     pods,

@@ -1,6 +1,7 @@
 // Finds what a person must know about a release although it is no reason for a rollback. The headline names each.
 
 import type { Concern } from '../../../base/model/concern.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { isComparedWithStable } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse, selectsSomeRoutes } from '../../../base/model/query-value.ts';
@@ -24,17 +25,22 @@ const describeVanishedRoute = (rollout: Rollout, metric: MetricState): Concern |
 /** A pass says little if the canary may still fail this share of its requests more than stable. */
 const MAX_UNEXCLUDED_ERROR_RATE = 0.05;
 
-/** Reports an error rate whose 95% upper bound is far above stable's. The bound is Wilson's. */
-const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | null => {
-  const { canary, stable } = metric.total;
-  const { requests, failures } = canary;
-  if (requests < 1) return null;
+/** Returns the one-sided 95% upper bound of an error rate, by Wilson's method. No failure in 20 requests gives 12%. */
+const computeUpperBound = ({ requests, failures }: RequestCounts): number => {
   const z = 1.645;
   const spread = z * Math.sqrt((failures * Math.max(0, requests - failures)) / requests + z ** 2 / 4);
-  const upperBound = Math.min(1, (failures + z ** 2 / 2 + spread) / (requests + z ** 2));
-  // The errors that a query's threshold accepts are no concern.
-  const isQuery = plan.metrics.some((spec) => spec.name === metric.name && !isComparedWithStable(spec));
-  if (upperBound - computeFailureRatio(isQuery ? canary : stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
+  return Math.min(1, (failures + z ** 2 / 2 + spread) / (requests + z ** 2));
+};
+
+/** Returns a concern if the canary had too few requests to rule out an error rate far above stable's. */
+const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | null => {
+  const { canary, stable } = metric.total;
+  const { requests } = canary;
+  if (requests < 1) return null;
+  const upperBound = computeUpperBound(canary);
+  // The errors that a query's threshold accepts are no concern, so the canary's own rate takes the place of stable's.
+  const hasOnlyThresholds = plan.metrics.some((spec) => spec.name === metric.name && !isComparedWithStable(spec));
+  if (upperBound - computeFailureRatio(hasOnlyThresholds ? canary : stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
   const isPartial = selectsSomeRoutes(plan.metrics.find(({ name }) => name === metric.name));
   const scope = isPartial ? ` in "${metric.name}"` : '';
   return {
@@ -52,8 +58,10 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
     ),
   );
   const concerns = errorMetrics.map((metric) => describeVanishedRoute(rollout, metric));
+  // The metrics count the same requests, or a part of them. Their counts do not add up, so the highest one decides.
   const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
-  if (isFinal && busiest !== undefined && rollout.checks.load?.answeredAt == null)
-    concerns.push(findWeakEvidence(rollout, busiest));
+  // The requests of `load` are analysed too, but the metrics leave them out, and would understate the evidence.
+  const hasAnsweredLoad = rollout.checks.load?.answeredAt != null;
+  if (isFinal && busiest !== undefined && !hasAnsweredLoad) concerns.push(findWeakEvidence(rollout, busiest));
   return concerns.filter((concern) => concern !== null);
 };

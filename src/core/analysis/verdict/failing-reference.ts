@@ -14,6 +14,7 @@ const MIN_DISTORTING_RATIO = 0.2;
 /** The canary's share of slow requests may be `times` that of stable's history, or exceed it by `plus`. */
 const SLOW_SHARE_LIMIT = { times: 1.5, plus: 0.05 } as const;
 
+/** True if stable's error rate has risen enough to distort its latency, and the canary's is less than half of it. */
 const doesOnlyStableFailOften = ({ plan, analysis }: Rollout): boolean =>
   analysis.metrics.some(({ name, total: { canary, stable } }) => {
     const spec = plan.metrics.find((each) => each.name === name);
@@ -24,12 +25,14 @@ const doesOnlyStableFailOften = ({ plan, analysis }: Rollout): boolean =>
     return isStableFailing && computeFailureRatio(canary) < computeFailureRatio(stable) / 2;
   });
 
+/** True if, at any bucket bound, the canary clearly has more slow requests than stable's history allows. */
 const isSlowerThanHistory = ({ plan }: Rollout, spec: PlannedCounter, { streams }: MetricState): boolean =>
   streams.some(({ total }, index) => {
-    const usualRatio = spec.signals?.baselineFailureRatios[index];
-    if (usualRatio === undefined) return false;
-    const limit = Math.max(SLOW_SHARE_LIMIT.times * usualRatio, usualRatio + SLOW_SHARE_LIMIT.plus);
-    return isClearlyAbove(total.canary, limit, getMetricCalibration(plan.analysis, spec.name).dispersion);
+    // A latency metric has one stream for each bound, whose "failures" are the requests that are slower than it.
+    const usualSlowShare = spec.signals?.baselineFailureRatios[index];
+    if (usualSlowShare === undefined) return false;
+    const maxSlowShare = Math.max(SLOW_SHARE_LIMIT.times * usualSlowShare, usualSlowShare + SLOW_SHARE_LIMIT.plus);
+    return isClearlyAbove(total.canary, maxSlowShare, getMetricCalibration(plan.analysis, spec.name).dispersion);
   });
 
 /** True if comparing this metric with stable would mislead, and stable's history does not show a slow canary. */

@@ -50,11 +50,30 @@ const getLossLimits = ({ plan }: Rollout): LossLimits =>
 const hasAllTraffic = ({ stage, traffic }: Rollout): boolean =>
   hasStageFlag(stage, 'isFullLoad') || (hasStageFlag(stage, 'holdsStep') && traffic.desired.canary === ALL_TRAFFIC);
 
+/** Returns both versions' responses in the last step that split the traffic, once the canary has all of it. */
 const findLastStepTraffic = (rollout: Rollout, metric: MetricState): StepTraffic | undefined =>
   hasAllTraffic(rollout) && areCountsComplete(metric) ? metric.traffic?.countsByStep.at(-1) : undefined;
 
-/** Traffic drifts further during a long step at 100%, so after `scrapes` only a fall by `factor` is suspect. */
-const LATE_LOSS = { scrapes: 3, factor: 4 } as const;
+/**
+ * Returns the canary's responses in its scrapes that end after `since`, when full load began, and those that the last
+ * step predicts. A scrape can span that moment, so the prediction has one part before it and one after it.
+ */
+const predictResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic, since: Ms) => {
+  const weight = (rollout.plan.steps[lastStep.step]?.weight ?? ALL_TRAFFIC) / ALL_TRAFFIC;
+  const scrapes = metric.recentScrapes?.readings.canary ?? [];
+  // Each scrape is of one target, which has an equal part of the canary's rate. Pods without a scrape have theirs too.
+  const targets = new Set(scrapes.map(({ pod }) => pod)).size / computeScrapedPodShare(rollout, metric, 'canary');
+  // With `sticky`, the canary's share in the last step can differ from its weight, and it gets every client now.
+  const responsesAtFullWeight =
+    rollout.plan.target.sticky === undefined ? lastStep.canary / weight : lastStep.canary + lastStep.stable;
+  let [responses, expectedInLastStep, expectedAtFullLoad] = [0, 0, 0];
+  for (const { from, to, requests } of scrapes.filter((scrape) => scrape.to > since)) {
+    responses += requests;
+    expectedInLastStep += (lastStep.canary / lastStep.ms / targets) * Math.max(0, since - from);
+    expectedAtFullLoad += (responsesAtFullWeight / lastStep.ms / targets) * (to - Math.max(since, from));
+  }
+  return { responses, expectedInLastStep, expectedAtFullLoad };
+};
 
 /**
  * Compares the canary's responses in its scrapes since the start of full load with what the last step predicts. The
@@ -67,18 +86,7 @@ export const assessFullLoad = (
 ): 'missing' | 'unclear' | 'as-expected' => {
   const lastStep = findLastStepTraffic(rollout, metric);
   if (lastStep === undefined) return 'as-expected';
-  const weight = (rollout.plan.steps[lastStep.step]?.weight ?? ALL_TRAFFIC) / ALL_TRAFFIC;
-  const scrapes = metric.recentScrapes?.readings.canary ?? [];
-  const targets = new Set(scrapes.map(({ pod }) => pod)).size / computeScrapedPodShare(rollout, metric, 'canary');
-  // With `sticky`, the canary's share in the last step can differ from its weight, and it gets every client now.
-  const routedResponses =
-    rollout.plan.target.sticky === undefined ? lastStep.canary / weight : lastStep.canary + lastStep.stable;
-  let [responses, expectedInLastStep, expectedAtFullLoad] = [0, 0, 0];
-  for (const { from, to, requests } of scrapes.filter((scrape) => scrape.to > since)) {
-    responses += requests;
-    expectedInLastStep += (lastStep.canary / lastStep.ms / targets) * Math.max(0, since - from);
-    expectedAtFullLoad += (routedResponses / lastStep.ms / targets) * (to - Math.max(since, from));
-  }
+  const { responses, expectedInLastStep, expectedAtFullLoad } = predictResponses(rollout, metric, lastStep, since);
   const minResponses = MIN_SHARE_OF_EXPECTED_RESPONSES * (expectedInLastStep + expectedAtFullLoad);
   if (scorePoissonShortfall(responses, minResponses) >= MIN_LOG_ODDS_TO_WAIT) return 'missing';
   const responsesWithHangs = expectedInLastStep + expectedAtFullLoad * getLossLimits(rollout).answeredShareToRuleOut;
@@ -86,8 +94,8 @@ export const assessFullLoad = (
 };
 
 /**
- * Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. A
- * selector switch has no such step, and stable's history takes its place.
+ * Returns the rate that full load must match, as responses in a number of milliseconds. It is the last step's, or a
+ * later recheck's if traffic has fallen. A selector switch has no such step, and stable's history takes its place.
  */
 const findExpectedResponses = (rollout: Rollout, metric: MetricState): EventRate | null => {
   const { plan, record } = rollout;
@@ -100,9 +108,10 @@ const findExpectedResponses = (rollout: Rollout, metric: MetricState): EventRate
   return history && { events: history.requests, exposure: history.durationMs };
 };
 
+/** Returns how many scrape targets count the canary's requests: its ready pods, or else the router's. */
 const countCanaryTargets = (rollout: Rollout, metric: MetricState): number => {
-  const namesPods = listFirstPodScrapeTimes(rollout, metric, 'canary').length > 0;
-  return (namesPods ? rollout.observation?.canary?.ready : listLastCanaryScrapes(rollout, metric).size) || 1;
+  const seriesNamePods = listFirstPodScrapeTimes(rollout, metric, 'canary').length > 0;
+  return (seriesNamePods ? rollout.observation?.canary?.ready : listLastCanaryScrapes(rollout, metric).size) || 1;
 };
 
 /** True if the last scrape of a canary target has failed. The service's request rate would then come out too low. */
@@ -121,7 +130,7 @@ const wasWholeCanaryScrapedSince = (rollout: Rollout, metric: MetricState, since
 /** The canary is not promoted while the scrapes of this share of its pods fail. */
 const MAX_UNSCRAPED_POD_SHARE = 0.1;
 
-/** A pod that hangs at full load may stop serving its metrics too. That is missing data, which must not pass. */
+/** Holds, and then fails, a canary whose scrapes fail. A pod that hangs may stop serving its metrics too. */
 const checkCanaryIsScraped: Check = (rollout, spec, metric) => {
   const minPods = Math.max(1, MAX_UNSCRAPED_POD_SHARE * (rollout.observation?.canary?.ready ?? 0));
   const overdueMs = MAX_SCRAPE_INTERVALS_APART * rollout.plan.timings.counterIntervalMs;
@@ -133,9 +142,13 @@ const checkCanaryIsScraped: Check = (rollout, spec, metric) => {
   return hasReachedMaxHold(rollout) ? null : buildVerdict('held', explanation);
 };
 
+/** Traffic drifts further during a long step at 100%, so after `scrapes` only a fall by `factor` is suspect. */
+const LATE_LOSS = { scrapes: 3, minScrapeMs: 15_000, factor: 4 } as const;
+
+/** Returns the factor by which the service's rate of responses may fall at full load without being suspect. */
 const getMaxDriftFactor = (rollout: Rollout, metric: MetricState, verifiedAt: Ms): number => {
   const { plan, stage } = rollout;
-  const lateAfterMs = LATE_LOSS.scrapes * Math.max(15_000, plan.timings.counterIntervalMs);
+  const lateAfterMs = LATE_LOSS.scrapes * Math.max(LATE_LOSS.minScrapeMs, plan.timings.counterIntervalMs);
   const isLate = hasStageFlag(stage, 'holdsStep') && getNewestScrapeTime(metric) - verifiedAt > lateAfterMs;
   // Open connections stay on stable after a selector switch. If it is no longer scraped, their requests are missing too.
   const isStableUnseen =
@@ -143,7 +156,7 @@ const getMaxDriftFactor = (rollout: Rollout, metric: MetricState, verifiedAt: Ms
   return isLate || isStableUnseen ? LATE_LOSS.factor : getLossLimits(rollout).maxDriftFactor;
 };
 
-/** Compares the service's whole scrapes at full load with its responses before. */
+/** Asks for a recheck if the service's whole scrapes at full load have far fewer responses than it had before. */
 export const askShareAtFullLoad: Check = (rollout, spec, metric) => {
   const { plan, stage } = rollout;
   const { verifiedAt } = stage;

@@ -16,6 +16,7 @@ import { measureRepairedShares } from '../windows/repairs.ts';
 import { getKnownWarmUp } from '../windows/warm-up.ts';
 import { assessNewPods } from './new-pods.ts';
 
+/** Lists the evidence of a preset's further tests. No route is tested while the team's `floor` accepts the errors. */
 const listSignalEvidence = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): readonly SignalEvidence[] => {
   if (spec.kind !== 'counted' || !isFromPreset(spec) || metric.versionUnderTest !== 'canary') return [];
   const { total } = metric;

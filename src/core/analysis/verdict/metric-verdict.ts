@@ -12,6 +12,7 @@ import { countObservedCanaryPods } from '../counting/counting.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
 import { buildVerdict, pickWorseVerdict, pickWorstAnswer } from '../questions/answer.ts';
 import { analyseMetrics } from '../questions/compare-rates.ts';
+import type { AnalysisContext } from '../questions/scored-metric.ts';
 import { analyseMatchStep } from '../questions/success/match-step.ts';
 import { countAnalysedSteps, getEvidenceStepIndex } from '../windows/comparing.ts';
 import type { Check } from './check.ts';
@@ -57,17 +58,24 @@ const judgeUnusableMetric = (rollout: Rollout, spec: PlannedMetric | undefined, 
   return pickWorseVerdict(verdict, silence);
 };
 
-/** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
-export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
-  const { plan, step } = rollout;
-  const { metrics } = rollout.analysis;
-  const findSpec = (metric: MetricState) => plan.metrics.find(({ name }) => name === metric.name);
-  if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
-  if (isCountingMatchStep(rollout)) return metrics.map((metric) => analyseMatchStep(findSpec(metric), metric));
-  if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
+const findSpec = ({ plan }: Rollout, metric: MetricState): PlannedMetric | undefined =>
+  plan.metrics.find(({ name }) => name === metric.name);
 
+/**
+ * Returns a metric's spec if its counts can be analysed now. After stable's update, a metric has the canary's counts
+ * until its next poll. A `measured` query has no counts, and got its verdict with its measurement.
+ */
+const findAnalysableSpec = (rollout: Rollout, metric: MetricState): PlannedCounter | undefined => {
+  const spec = findSpec(rollout, metric);
+  const isCurrent = metric.versionUnderTest === getVersionUnderTest(rollout) && isMetricInUse(rollout, metric.name);
+  return spec?.kind !== 'measured' && isCurrent ? spec : undefined;
+};
+
+const buildAnalysisContext = (rollout: Rollout): AnalysisContext => {
+  const { plan, step, analysis, observation } = rollout;
   const versionUnderTest = getVersionUnderTest(rollout);
-  const context = {
+  const podsInMetrics = Math.max(1, ...analysis.metrics.map(countObservedCanaryPods));
+  return {
     analysis: plan.analysis,
     versionUnderTest,
     stepCount: countAnalysedSteps(rollout, versionUnderTest),
@@ -75,31 +83,41 @@ export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => 
     hasReachedMaxHold: hasReachedMaxHold(rollout),
     fullLoadStep: plan.steps.length,
     isLastStep: step === plan.steps.length - 1,
-    canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
+    canaryPods: Math.min(observation?.canary?.ready ?? 1, podsInMetrics),
   };
-  // A query that the metrics provider evaluates got its verdict with its measurement.
-  const getCountedSpec = (metric: MetricState): PlannedCounter | undefined => {
-    const spec = findSpec(metric);
-    const isCurrent = metric.versionUnderTest === versionUnderTest && isMetricInUse(rollout, metric.name);
-    return spec?.kind !== 'measured' && isCurrent ? spec : undefined;
-  };
-  const inputs = metrics.flatMap((metric) => {
-    const spec = getCountedSpec(metric);
+};
+
+/** Runs the sequential test on all metrics that only the comparison with stable judges, and returns each verdict. */
+const compareWithStable = (rollout: Rollout, context: AnalysisContext) => {
+  const inputs = rollout.analysis.metrics.flatMap((metric) => {
+    const spec = findAnalysableSpec(rollout, metric);
     const isCompared = spec?.judge === 'comparison' && !hasFailingReference(rollout, spec, metric);
     return isCompared ? [buildMetricInput(rollout, spec, metric)] : [];
   });
-  const comparisons = new Map(analyseMetrics(inputs, context).map((verdict, index) => [inputs[index]?.spec, verdict]));
+  return new Map(analyseMetrics(inputs, context).map((verdict, index) => [inputs[index]?.spec, verdict]));
+};
+
+/** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
+export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
+  const { metrics } = rollout.analysis;
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
+  if (isCountingMatchStep(rollout)) return metrics.map((metric) => analyseMatchStep(findSpec(rollout, metric), metric));
+  if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
+
+  const context = buildAnalysisContext(rollout);
+  const comparisonsBySpec = compareWithStable(rollout, context);
   return metrics.map((metric) => {
     if (!isMetricInUse(rollout, metric.name))
-      return { ...metric, verdict: judgeUnusableMetric(rollout, findSpec(metric), metric) };
-    const spec = getCountedSpec(metric);
-    if (spec !== undefined && hasFailingReference(rollout, spec, metric))
+      return { ...metric, verdict: judgeUnusableMetric(rollout, findSpec(rollout, metric), metric) };
+    const spec = findAnalysableSpec(rollout, metric);
+    if (spec === undefined) return metric;
+    if (hasFailingReference(rollout, spec, metric))
       return { ...metric, verdict: buildVerdict('ignored', 'not compared, because stable fails too many requests') };
     const comparison =
-      spec !== undefined && spec.judge !== 'comparison'
-        ? analyseRecognisedQuery(rollout, spec, spec.gate, metric, context)
-        : comparisons.get(spec);
-    return spec && comparison ? { ...metric, verdict: computeVerdict(rollout, spec, metric, comparison) } : metric;
+      spec.judge === 'comparison'
+        ? comparisonsBySpec.get(spec)
+        : analyseRecognisedQuery(rollout, spec, spec.gate, metric, context);
+    return comparison ? { ...metric, verdict: computeVerdict(rollout, spec, metric, comparison) } : metric;
   });
 };
 

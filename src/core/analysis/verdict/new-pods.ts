@@ -31,14 +31,17 @@ export const measureSlowdownOfUpdatedStable = (metric: MetricState): number => {
   return factor >= computeSignificantFactor(requests) ? factor : 1;
 };
 
-/** Lists the pods' periods. A finding that a recheck has dismissed must return in requests after the weight did. */
+/** Lists the pods' periods since the weight returned after a recheck, in which a dismissed finding must show again. */
 const listPeriodsSinceRecheck = ({ analysis }: Rollout, metric: MetricState): readonly PodPeriod[] => {
   const recheck = analysis.rechecks?.findLast(({ outcome, control }) => outcome !== null && control === undefined);
   const since = recheck === undefined ? 0 : (recheck.restoredAt ?? Infinity);
   return listPodHistories(metric).flatMap((periods) => periods.filter(({ from }) => from >= since));
 };
 
-/** Returns the latency of the pods that followed a control, if they are slow like the first ones. */
+/**
+ * Returns the latency of the pods that followed a control, if they are slow like the first ones. Each level is a
+ * multiple of stable's latency. If the warm-up allows 1 and the first pods had 4, the new ones need at least 2.
+ */
 const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Control): SymptomLevel | null => {
   // This test uses few requests, so it runs only if the control did not explain the first pods' slowdown.
   if (computeUnexplainedSlowdown(control) < RELEVANT_SLOWDOWN.factor) return null;
@@ -47,18 +50,20 @@ const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Co
   if (requests < FIRST_REQUESTS) return null;
 
   const warmUp = getKnownWarmUp(rollout);
-  const allowedLevel = 1 + sumBy(periods, (period) => computeLatencyAllowance(warmUp, period)) / requests;
-  // A warm-up is measured on few requests too, which adds to the error.
+  const allowedExtraPerRequest = sumBy(periods, (period) => computeLatencyAllowance(warmUp, period)) / requests;
+  const allowedLevel = 1 + allowedExtraPerRequest;
+  // A warm-up is measured on few requests too, which adds to the error. A control without one adds none.
   const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (control.measured?.requests ?? 0);
-  const significantFactor = computeSignificantFactor(requests, warmUpRequests);
-  const halfwayToFirstPods = Math.sqrt(control.canary.level / allowedLevel);
-  const minLevel = allowedLevel * Math.max(significantFactor, RELEVANT_SLOWDOWN.factor, halfwayToFirstPods);
+  const factorBeyondChance = computeSignificantFactor(requests, warmUpRequests);
+  const factorHalfwayToFirstPods = Math.sqrt(control.canary.level / allowedLevel);
+  const minLevel = allowedLevel * Math.max(factorBeyondChance, RELEVANT_SLOWDOWN.factor, factorHalfwayToFirstPods);
   const level = computeRelativeLatency(periods);
   return level >= minLevel ? { level, requests } : null;
 };
 
 const NO_EXCUSE: NewPodAssessment = { mayWarmUp: false, areSlow: false };
 
+/** Says whether a slowdown of the updated stable may still be a warm-up, and so may only hold the weight. */
 const assessUpdatedStable = ({ stage }: Rollout, metric: MetricState): NewPodAssessment => {
   const hasNewPods = measureNewPods(metric) !== null;
   // The updated stable runs the canary's image, so its new pods get the whole time at each weight.
@@ -68,7 +73,7 @@ const assessUpdatedStable = ({ stage }: Rollout, metric: MetricState): NewPodAss
   return { mayWarmUp: hasNewPods || isWeightNew || hasPassed, areSlow: false };
 };
 
-/** Assesses canary pods that no control can be compared with yet. */
+/** Without a control yet, pods that `mayWarmUp` only hold the weight, and those that `areSlow` start a control. */
 const assessCanaryPods = (rollout: Rollout, spec: PlannedLatency, metric: MetricState): NewPodAssessment => {
   const pods = measureNewPods(metric);
   if (pods === null || haveFastPodsSlowedDown(metric)) return NO_EXCUSE;
@@ -84,6 +89,7 @@ const assessCanaryPods = (rollout: Rollout, spec: PlannedLatency, metric: Metric
   };
 };
 
+/** Says whether the pods' age excuses a slowdown. After a control it does not, and they may confirm the slowdown. */
 export const assessNewPods = (
   rollout: Rollout,
   spec: PlannedLatency,

@@ -59,8 +59,9 @@ export const judgeSharedCounters = (rollout: Rollout, metric: MetricState): Metr
       'failed',
       `the canary fails far more requests than stable. The rate is unknown, because ${SHARED_COUNTERS}`,
     );
-  // Pre-flight rejects this too, if stable is old enough to show it.
-  if (metric.quality.stable !== 'complete' && spec.onNoData !== 'ignore')
+  // Pre-flight rejects an old version with such counters too, if stable is old enough to show them.
+  const isStableAffectedToo = metric.quality.stable !== 'complete';
+  if (isStableAffectedToo && spec.onNoData !== 'ignore')
     return buildFailure('shared-counters', `${SHARED_COUNTERS}, and no other source counts the requests`);
   return ignored;
 };
@@ -68,7 +69,7 @@ export const judgeSharedCounters = (rollout: Rollout, metric: MetricState): Metr
 /** One of several workers gets fewer probes and scrapes than this in a minute. */
 const MAX_PROBES_PER_WORKER_MINUTE = 30;
 
-/** Every request in a counter did happen, so one that is higher than probes can make it shows that there were users. */
+/** True if a canary pod's busiest counter is higher than probes can make it. Every request in it did happen. */
 const hasCounterOutgrownProbes = ({ record }: Rollout, { busiestPoints = {} }: MetricState): boolean =>
   Object.entries(busiestPoints)
     .filter(([key]) => key.startsWith('canary|'))
@@ -82,13 +83,15 @@ const hasCounterOutgrownProbes = ({ record }: Rollout, { busiestPoints = {} }: M
 export const askWhetherFallingCountersShowUsers: Check = (rollout, spec, metric) => {
   const progress = getStepProgress(rollout);
   const isAskedFor = isDetectingHangs(spec) && spec.onNoData !== 'ignore';
-  if (!isAskedFor || !progress.isLastStep || metric.busiestPoints === undefined) return null;
-  const hasOtherSource = rollout.analysis.metrics.some(
+  // These points are only kept once a counter has fallen without a restart.
+  const hasCounterFallen = metric.busiestPoints !== undefined;
+  if (!isAskedFor || !progress.isLastStep || !hasCounterFallen) return null;
+  const doesCompleteSourceShowUsers = rollout.analysis.metrics.some(
     (other) => areCountsComplete(other) && other.traffic !== undefined && countCanarySuccesses(other) > 0,
   );
-  const hasUsers = metric.traffic?.countsByStep.some((step) => !mayBeOnlyProbes(step)) === true;
-  if (hasOtherSource || hasCounterOutgrownProbes(rollout, metric) || (hasUsers && isMetricInUse(rollout, spec.name)))
-    return null;
+  const doesStepShowUsers =
+    isMetricInUse(rollout, spec.name) && metric.traffic?.countsByStep.some((step) => !mayBeOnlyProbes(step));
+  if (doesCompleteSourceShowUsers || doesStepShowUsers || hasCounterOutgrownProbes(rollout, metric)) return null;
   const explanation = `its counters fall without a restart, and none shows more than health probes. The canary may hang`;
   return holdAtEndOfStep(buildFailure('shared-counters', explanation), progress);
 };

@@ -12,6 +12,7 @@ import type { AnalysisContext } from '../questions/scored-metric.ts';
 import { checkThresholds, formatFailedMeasurements, hasNonZeroWeight } from '../thresholds/threshold.ts';
 import { buildMetricInput } from './metric-input.ts';
 
+/** Returns null once the query has a value and enough requests: in this step, or with little traffic in all steps. */
 const checkEnoughRequests = (rollout: Rollout, metric: MetricState, isLastStep: boolean): MetricVerdict | null => {
   const { versionUnderTest: subject, step, streams, lastValues } = metric;
   const [name, requests] = [formatVersionName(subject), step[subject].requests];
@@ -29,6 +30,7 @@ const checkEnoughRequests = (rollout: Rollout, metric: MetricState, isLastStep: 
   return buildVerdict('ignored', `${name} had no user request in this step`);
 };
 
+/** Returns the verdict of the query's thresholds. Each measurement has already recorded its `breach` of them. */
 const checkGate = (rollout: Rollout, gate: RecognisedGate, metric: MetricState, isLastStep: boolean): MetricVerdict => {
   const breach = metric.queryWindow?.breach;
   if (breach !== undefined) return buildVerdict(breach.isFinal ? 'failed' : 'held', breach.why);
@@ -41,6 +43,7 @@ const checkGate = (rollout: Rollout, gate: RecognisedGate, metric: MetricState, 
   return buildVerdict('pass', `within its thresholds${formatFailedMeasurements(gate, metric)}`);
 };
 
+/** Returns the verdict of a query's thresholds. With `judge: 'both'`, the comparison with stable can make it worse. */
 export const analyseRecognisedQuery = (
   rollout: Rollout,
   spec: PlannedCounter,

@@ -80,20 +80,22 @@ const findCurrentWindow = ({ plan, record }: Rollout, { traffic }: MetricState):
 const findControlRoutedShare = ({ analysis: { rechecks = [] } }: Rollout): number | undefined =>
   rechecks.findLast(({ control }) => control?.routedShare !== undefined)?.control?.routedShare;
 
-/** Both versions' responses in the scrapes since the weight was verified, scaled to the canary's time. */
-const countWholeScrapes = ({ share, shareMs }: MetricState, weight: number): ShareWindow | null => {
+/** Returns both versions' responses since the weight was verified. Stable's are scaled to the canary's time. */
+const countWholeScrapes = ({ share: responses, shareMs }: MetricState, weight: number): ShareWindow | null => {
   if (shareMs.canary === 0 || shareMs.stable === 0 || weight <= 0 || weight >= 1) return null;
-  const stable = (share.stable * shareMs.canary) / shareMs.stable;
-  return { weight, ms: shareMs.canary, canary: share.canary, stable, canaryPodMs: 0 };
+  const stable = (responses.stable * shareMs.canary) / shareMs.stable;
+  return { weight, ms: shareMs.canary, canary: responses.canary, stable, canaryPodMs: 0 };
 };
 
 /**
- * Direct scrapes see a new pod before its first probes, so up to two of its users are subtracted for each probe, and
- * for Prometheus's scrape. With little traffic, that alone would look like a shortfall.
+ * Returns how many of the canary's users may have been subtracted as probes. Direct scrapes see a new pod before its
+ * first probes, so up to two of its users are subtracted for each probe, and for Prometheus's scrape. With little
+ * traffic, that alone would look like a shortfall.
  */
 const countUsersMistakenForProbes = ({ plan, step }: Rollout, { signals }: PlannedCounter): number => {
   if (signals === undefined || (signals.directScrape === undefined && signals.scrapeCounting !== 'maybe')) return 0;
-  return 2 * (signals.probes.length + 1) * (plan.steps[step]?.canaryReplicas ?? 1);
+  const probesAndScrape = signals.probes.length + 1;
+  return 2 * probesAndScrape * (plan.steps[step]?.canaryReplicas ?? 1);
 };
 
 /** Returns the service's rate in a recheck in which its total stayed low, or else in its history. */
@@ -104,12 +106,13 @@ const findRateWithoutCanary = (rollout: Rollout, name: string): ServiceRate | nu
   return { requests: countAllRequests(baseline.counts), durationMs: baseline.ms, dispersion: history?.dispersion ?? 1 };
 };
 
+/** Asks whether the canary has fewer responses than its weight should yield, because some of its requests hang. */
 const askShortfall = ({ rollout, spec, metric, progress, split }: ShareSource): MetricVerdict | null => {
   // A good version may count the requests of some routes under others.
   if (split === 'queue' || !isDetectingHangs(spec) || selectsSomeRoutes(spec)) return null;
   const { plan, record, traffic } = rollout;
 
-  // The last release's share excuses nothing, because the clients that bypassed the route may have gone.
+  // Only this rollout's control can show that requests bypass the route. The last release's clients may have gone.
   const routedShare = findControlRoutedShare(rollout);
   const weight = (traffic.desired.canary / ALL_TRAFFIC) * (routedShare ?? 1);
   // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
@@ -134,8 +137,9 @@ const askShortfall = ({ rollout, spec, metric, progress, split }: ShareSource): 
 };
 
 /**
- * A good canary may get no work, because clients keep their connections or bypass the route. `on-no-data: ignore` on
- * the team's own counter accepts that without a router. An added source needs a fall of the service's total too.
+ * True if this source may not fail the canary for being idle. A good canary may get no work, because clients keep their
+ * connections or bypass the route. `on-no-data: ignore` on the team's own counter accepts that without a router. An
+ * added source needs a fall of the service's total too.
  */
 const isSilentPeriodAccepted = (
   { rollout, spec }: ShareSource,
@@ -153,6 +157,7 @@ const isSilentPeriodAccepted = (
  */
 const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
 
+/** Returns after how long an idle canary is suspect, which is two scrapes, and after how long it fails. */
 const getIdleLimits = ({ rollout: { plan }, spec, metric, split }: ShareSource): IdleLimits => {
   const { noDataTimeoutMs, counterIntervalMs } = plan.timings;
   const suspectMs = 2 * (spec.provider?.bucketMs ?? counterIntervalMs);
@@ -169,8 +174,10 @@ const getIdleLimits = ({ rollout: { plan }, spec, metric, split }: ShareSource):
  */
 const MIN_STICKY_HOLD_WEIGHT = ALL_TRAFFIC / 2;
 
+/** True in the last step, and at a high weight for which the clients were divided anew between the versions. */
 const shouldHaveStickyClients = ({ plan, record: { steps } }: Rollout): boolean => {
-  if (steps.length >= plan.steps.length) return true;
+  const hasLastStepBegun = steps.length >= plan.steps.length;
+  if (hasLastStepBegun) return true;
   // A route's own cookie is never replaced, so there is no new split of the clients to wait for.
   const awaitsSplit = plan.target.sticky !== undefined && !wereClientsSplitForStep(steps);
   return (steps.at(-1)?.weight ?? 0) >= MIN_STICKY_HOLD_WEIGHT && !awaitsSplit;
@@ -185,6 +192,7 @@ const askWhetherIdleCanaryHangs = (source: ShareSource, idle: SilentPeriod): Met
   return doubtIdleConnections(idle, attachStepWeights(metric.traffic, rollout.plan));
 };
 
+/** Asks whether the canary has done no work for too long. Sticky clients get more time to reach it. */
 const askSilence = (source: ShareSource): MetricVerdict | null => {
   const { rollout, spec, metric, progress, split } = source;
   if (metric.traffic === undefined) return null;
@@ -199,6 +207,7 @@ const askSilence = (source: ShareSource): MetricVerdict | null => {
   return answerIdleSessions(idle, findCurrentWindow(rollout, metric)?.ms ?? 0, rollout.plan.timings.noDataTimeoutMs);
 };
 
+/** Asks whether all that the canary counts is health probes. That shows only if its users must rise with the weight. */
 const askOnlyProbes = ({ rollout, spec, metric, progress, split }: ShareSource): MetricVerdict | null => {
   const { plan } = rollout;
   // Generated load and testers also send requests that do not follow the weight.
@@ -207,28 +216,32 @@ const askOnlyProbes = ({ rollout, spec, metric, progress, split }: ShareSource):
   if (!followsWeight || spec.onNoData === 'ignore') return null;
   const windows = attachStepWeights(metric.traffic, plan);
   if ((windows.at(-1)?.ms ?? 0) < 2 * plan.timings.counterIntervalMs) return null;
-  // A good version may do much less of any other work than requests.
-  return answerOnlyProbes(windows, { ...progress, isLastStep: progress.isLastStep && spec.work === 'requests' });
+  // In the last step, a small count fails by itself. A good version may do much less of any other work than requests.
+  const isLastStep = progress.isLastStep && spec.work === 'requests';
+  return answerOnlyProbes(windows, { ...progress, isLastStep });
 };
 
 /** A pod with fewer recent scrapes than this may be in the middle of one long job. */
 const MIN_SCRAPES_OF_STOPPED_POD = 3;
 
+/** Lists each pod's jobs in its recent scrapes. A canary pod counts only if it still exists and has ever done a job. */
 const listRecentPodWork = ({ observation }: Rollout, { recentScrapes, podAges }: MetricState): RecentPodWork => {
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
   const toPodWork = (scrapes: readonly ScrapeReading[]): PodWork => ({
     jobs: sumBy(scrapes, ({ requests }) => requests),
     ms: sumBy(scrapes, ({ from, to }) => to - from),
   });
-  const hasWorked = (pod: string): boolean =>
+  // The observation has a fingerprint for every live pod, and a pod gets an age with its first job.
+  const isLiveWorker = (pod: string): boolean =>
     Object.hasOwn(observation?.canary?.restartFingerprints ?? {}, pod) &&
     Object.hasOwn(podAges?.progressByPod ?? {}, pod);
   const workers = groupByPod(canary).filter(
-    (scrapes) => scrapes.length >= MIN_SCRAPES_OF_STOPPED_POD && hasWorked(scrapes[0]?.pod ?? ''),
+    (scrapes) => scrapes.length >= MIN_SCRAPES_OF_STOPPED_POD && isLiveWorker(scrapes[0]?.pod ?? ''),
   );
   return { canary: workers.map(toPodWork), stable: groupByPod(stable).map(toPodWork) };
 };
 
+/** Asks whether a worker does its share of the jobs in this step, and whether any of its pods has stopped. */
 const askJobs = (source: ShareSource): MetricVerdict | null => {
   const { rollout, spec, metric, progress } = source;
   const window = findCurrentWindow(rollout, metric);

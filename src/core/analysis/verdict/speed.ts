@@ -14,10 +14,12 @@ import type { Check } from './check.ts';
 const checkMissedWarmUp: Check = (rollout, spec, metric) => {
   // All requests of one scrape get its mean latency, so one or two scrapes of a busy pod look flat.
   if (listPodHistories(metric).every((periods) => periods.length <= 2)) return null;
-  const canary = measureWarmUp('latency', metric)?.extraLatency ?? [];
-  const factor = findMissedWarmUp(canary, getKnownWarmUp(rollout).extraLatency);
+  const extraLatencyByAge = measureWarmUp('latency', metric)?.extraLatency ?? [];
+  const factor = findMissedWarmUp(extraLatencyByAge, getKnownWarmUp(rollout).extraLatency);
   if (factor === null || !isSlowdownRelevant(spec, metric, factor)) return null;
-  if (measureRepairedShares(rollout).size > 0) return null;
+  // A canary that serves requests which stable fails may stay slower, because a failure is often faster.
+  const hasRepairs = measureRepairedShares(rollout).size > 0;
+  if (hasRepairs) return null;
   return buildVerdict(
     'failed',
     `the canary has ${factor.toFixed(1)}x stable's latency and is not getting faster, unlike new pods of the old version`,

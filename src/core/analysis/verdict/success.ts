@@ -44,16 +44,19 @@ export const askSuccess: Check = (rollout, spec, metric) =>
     askAnySuccess(rollout, spec, metric),
   );
 
-/** Formats the rates that the evidence rests on. A recheck may have started the evidence again. */
+/** Formats the rates of the evidence, such as "canary 30% (6/20), stable 0% (0/15) over all steps". */
 const describeComparedRates = (rollout: Rollout, metric: MetricState, stream: EvidenceStream): string => {
   const step = rollout.record.steps.length - 1;
-  const firstStep = stream.totalsBeforeStep[0]?.step ?? 0;
-  const counts = countRequestsSinceStep(stream, firstStep) ?? toReportedCountsByVersion(stream.total);
+  // `totalsBeforeStep` has an entry for each step of the evidence, and is emptied when the evidence is reset.
+  const firstEvidenceStep = stream.totalsBeforeStep[0]?.step ?? 0;
+  const counts = countRequestsSinceStep(stream, firstEvidenceStep) ?? toReportedCountsByVersion(stream.total);
   const rates = formatFailureRates(counts);
-  if (firstStep > 0 && getLastRecheckEnd(rollout) > 0) return `${rates} since the recheck`;
+  const wasResetByRecheck = firstEvidenceStep > 0 && getLastRecheckEnd(rollout) > 0;
+  if (wasResetByRecheck) return `${rates} since the recheck`;
   return step > 0 ? `${rates} over all steps` : `${rates}${describePartOfStep(counts, metric.step, step)}`;
 };
 
+/** Asks whether the canary fails more often than stable did before the rollout. A finding needs a recheck. */
 const askAgainstHistory: Check = (rollout, spec, metric) => {
   const { plan, record, phase } = rollout;
   if (spec.kind !== 'counted' || spec.judge !== 'comparison' || !canRecheckMetric(rollout, spec)) return null;
@@ -77,12 +80,13 @@ const askAgainstHistory: Check = (rollout, spec, metric) => {
     ratesText: describeComparedRates(rollout, metric, stream),
     minFailures: plan.analysis.minFailures,
   };
-  // The step's record also says so while the canary scales up for the next step.
+  // Unlike the stage, the step's record still shows that the step is over while the canary scales up for the next.
   const { heldMs = 0, intervalMs = 0 } = record.steps.at(-1) ?? {};
   const isOver = phase !== 'progressing' || heldMs >= intervalMs;
   return answerAgainstHistory(counts, { ...getStepProgress(rollout), isOver });
 };
 
+/** Asks whether the canary has more 5xx responses than stable that the team's `failures` selector misses. */
 const askUncountedErrors: Check = (rollout, spec, { uncountedErrors, total }) => {
   if (uncountedErrors === undefined) return null;
   const countErrors = (version: VersionRole): RequestCounts => {
@@ -98,6 +102,7 @@ const askUncountedErrors: Check = (rollout, spec, { uncountedErrors, total }) =>
   );
 };
 
+/** Asks whether more clients give up on the canary than on stable, if the error rate takes those for successes. */
 const askClientAborts: Check = ({ plan }, spec, { counts }) => {
   // A preset has these requests in its error rate, unless it took over a threshold that was not meant for them.
   const isInErrorRate = spec.origin === 'preset' || (spec.origin === 'added' && spec.floor === null);
@@ -110,18 +115,23 @@ const askClientAborts: Check = ({ plan }, spec, { counts }) => {
 
 /** Prevents a pass if hardly any canary request succeeded, even with too few requests for a statistical test. */
 const askAnySuccess: Check = (rollout, spec, { counts, total }) => {
+  if (spec.kind !== 'counted') return null;
+  const state = `hardly any request to the canary succeeded${formatProbeCondition({ total })}`;
   const hasStatuses = isCountingResponses(spec) && isPresetCheckEnabled(spec.signals, 'client-errors');
-  if (spec.kind !== 'counted' || (!hasStatuses && spec.judge !== 'comparison')) return null;
-  const unsuccessful = hasStatuses
-    ? selectCountedResponses(counts, (each) => toShareOfRequests(each, countUnsuccessfulResponses(each, null)))
-    : toReportedCountsByVersion(total);
+  if (!hasStatuses) {
+    const failed = toReportedCountsByVersion(total);
+    if (spec.judge !== 'comparison' || !hasHardlyAnySuccess(failed)) return null;
+    return buildVerdict('pending', `${state}. Failures: ${formatFailureRates(failed)}`);
+  }
+
+  const unsuccessful = selectCountedResponses(counts, (each) =>
+    toShareOfRequests(each, countUnsuccessfulResponses(each, null)),
+  );
   if (!hasHardlyAnySuccess(unsuccessful)) return null;
-  const explanation = `hardly any request to the canary succeeded${formatProbeCondition({ total })}. ${hasStatuses ? '3xx, 4xx and 5xx' : 'Failures'}: ${formatFailureRates(unsuccessful)}`;
+  const explanation = `${state}. 3xx, 4xx and 5xx: ${formatFailureRates(unsuccessful)}`;
   // After a selector switch all users are on the canary, and no bot or incident leaves them without any success.
   const isClear =
-    hasStatuses &&
-    usesStableBaseline(rollout, spec) &&
-    unsuccessful.canary.requests >= rollout.plan.analysis.minRequests;
+    usesStableBaseline(rollout, spec) && unsuccessful.canary.requests >= rollout.plan.analysis.minRequests;
   return isClear ? buildFailure('client-errors', explanation) : buildVerdict('pending', explanation);
 };
 

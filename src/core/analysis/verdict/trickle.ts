@@ -34,21 +34,29 @@ const SCRAPES_TO_REACH_EACH_WORKER = 16;
 /** A trickle that has shown nothing clear after this time gives way to the first weight. */
 const MAX_TRICKLE_MS: Ms = 90_000;
 
-/** `isProven` is false while the failures may be only those of a pod's first requests. */
-const assessBrokenCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState) => {
+/** `isProven` is false while the failures or the slowness may be only those of a pod's first requests. */
+type Breakage = Readonly<Record<'looksBroken' | 'isProven', boolean>>;
+
+const assessStalledCanary = (spec: PlannedCounter, metric: MetricState): Breakage => {
+  const { requests } = sumSuccesses(spec, metric.recentScrapes?.readings.canary ?? []);
+  const looksBroken = computeRelativeLatency(listPodHistories(metric).flat()) >= STALLED_LATENCY_FACTOR;
+  return { looksBroken, isProven: looksBroken && requests > 2 * FIRST_REQUESTS };
+};
+
+const assessFailingCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): Breakage => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   const [own, usual] = [sumSuccesses(spec, canary), sumSuccesses(spec, stable)];
-  if (spec.kind === 'latency') {
-    const isStalled = computeRelativeLatency(listPodHistories(metric).flat()) >= STALLED_LATENCY_FACTOR;
-    return { looksBroken: isStalled, isProven: isStalled && own.requests > 2 * FIRST_REQUESTS };
-  }
   const usualShare = usual.requests === 0 ? 1 : usual.successes / usual.requests;
   const looksBroken = own.successes < BROKEN_CANARY.successShare * usualShare * own.requests;
-  // Only a preset analyses a pod's first scrape, without which a control may not show its first failures.
+  // Without a control, the failures must outlast a pod's first requests. Only a preset analyses a pod's first scrape,
+  // without which a control may not show its first failures.
   const hasControl = isFromPreset(spec) && canRunControl(rollout, spec, 'first-failures');
   const minFailures = hasControl ? BROKEN_CANARY.failures : FIRST_REQUESTS + 1;
   return { looksBroken, isProven: looksBroken && own.requests - own.successes >= minFailures };
 };
+
+const assessBrokenCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): Breakage =>
+  spec.kind === 'latency' ? assessStalledCanary(spec, metric) : assessFailingCanary(rollout, spec, metric);
 
 /** A thin trickle may need all its time although no data is missing, so a short `no-data-timeout` must not end it. */
 export const getTrickleDeadlineMs = ({ timings }: Plan): Ms =>
@@ -70,32 +78,44 @@ const hasAddedSourceHadItsTime = ({ plan, stage }: Rollout, metric: MetricState,
   return hasStopped || elapsedMs >= getTrickleDeadlineMs(plan) - counterIntervalMs;
 };
 
-/** True once a scrape has shown that the canary answers, or that a longer trickle would show nothing. */
+const listDecidingCounters = ({ plan, analysis }: Rollout) =>
+  plan.metrics.flatMap((spec) => {
+    const metric = analysis.metrics.find(({ name }) => name === spec.name);
+    return spec.kind === 'measured' || spec.dryRun || metric === undefined ? [] : [{ spec, metric }];
+  });
+
+/** True if the trickle's metric shows that a longer trickle would tell no more. */
+const hasTrickleHadItsTime = (rollout: Rollout, spec: PlannedCounter, metric: MetricState, now: Ms): boolean => {
+  const { successes, scrapedMs, hasSeries } = countTrickleSuccesses(rollout, spec, metric, rollout.stage.since);
+  if (spec.origin === 'added' && hasAddedSourceHadItsTime(rollout, metric, scrapedMs, now)) return true;
+  // A silence only counts once the scrapes have had time to find the pod, and each of its workers.
+  const mayBeUnseen =
+    !hasSeries || (successes <= SILENCE.successes && mayScrapesMissWorker(rollout, spec, metric, scrapedMs));
+  const mayProveSilence =
+    mayBeUnseen && metric.quality.stable === 'complete' && canRunControl(rollout, spec, 'silence');
+  return scrapedMs >= MAX_TRICKLE_MS && !mayProveSilence;
+};
+
+/** True once the canary answers and looks broken in no metric, or once a longer trickle would show nothing. */
 export const isTrickleOver = (rollout: Rollout, now: Ms): boolean => {
-  let [isAnswered, looksBroken] = [false, false];
-  for (const spec of rollout.plan.metrics) {
-    const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
-    if (spec.kind === 'measured' || spec.dryRun || metric === undefined) continue;
-    if (isMetricInUse(rollout, spec.name)) looksBroken ||= assessBrokenCanary(rollout, spec, metric).looksBroken;
-    if (spec.name !== rollout.plan.trickle?.metric) continue;
-    const { successes, scrapedMs, hasSeries } = countTrickleSuccesses(rollout, spec, metric, rollout.stage.since);
-    if (spec.origin === 'added' && hasAddedSourceHadItsTime(rollout, metric, scrapedMs, now)) return true;
-    const isInDoubt =
-      !hasSeries || (successes <= SILENCE.successes && mayScrapesMissWorker(rollout, spec, metric, scrapedMs));
-    const mayProveSilence =
-      isInDoubt && metric.quality.stable === 'complete' && canRunControl(rollout, spec, 'silence');
-    if (scrapedMs >= MAX_TRICKLE_MS && !mayProveSilence) return true;
-    isAnswered = successes >= MIN_TRICKLE_SUCCESSES;
-  }
-  return isAnswered && !looksBroken;
+  const counters = listDecidingCounters(rollout);
+  const watched = counters.find(({ spec }) => spec.name === rollout.plan.trickle?.metric);
+  if (watched === undefined) return false;
+  if (hasTrickleHadItsTime(rollout, watched.spec, watched.metric, now)) return true;
+  const { successes } = countTrickleSuccesses(rollout, watched.spec, watched.metric, rollout.stage.since);
+  const looksBroken = counters.some(
+    ({ spec, metric }) => isMetricInUse(rollout, spec.name) && assessBrokenCanary(rollout, spec, metric).looksBroken,
+  );
+  return successes >= MIN_TRICKLE_SUCCESSES && !looksBroken;
 };
 
 /** True while a metric has only the trickle's requests, and they do not prove that the canary is broken. */
 export const isAwaitingFirstWeight = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
-  const { trickle, endedAt } = rollout.record.steps[0] ?? {};
-  if (trickle === undefined || endedAt !== null) return false;
-  const isScraped = (metric.scrapedUntil ?? 0) >= (trickle.endedAt ?? Infinity) + rollout.plan.timings.finalHoldMs;
-  return !isScraped && !assessBrokenCanary(rollout, spec, metric).isProven;
+  const { trickle, endedAt: firstStepEndedAt } = rollout.record.steps[0] ?? {};
+  if (trickle === undefined || firstStepEndedAt !== null) return false;
+  const isFirstWeightScraped =
+    (metric.scrapedUntil ?? 0) >= (trickle.endedAt ?? Infinity) + rollout.plan.timings.finalHoldMs;
+  return !isFirstWeightScraped && !assessBrokenCanary(rollout, spec, metric).isProven;
 };
 
 /**
@@ -108,16 +128,19 @@ export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
   if (!isWatched || isOutcounted(rollout, spec, metric)) return null;
   if (!canRunControl(rollout, spec, 'silence')) return null;
   const counts = countTrickleSuccesses(rollout, spec, metric, stage.since);
-  const { successes, failures, withProbes, requests, expected, scrapedMs, hasSeries } = counts;
+  const { successes, failures, withProbes: successesWithProbes, requests, expected, scrapedMs, hasSeries } = counts;
   // Prometheus may not have found the pod yet, and a pod's first scrape may only give its starting values.
   const minMs = SILENCE.ms + (hasSeries ? 0 : 2 * plan.timings.counterIntervalMs);
   if (scrapedMs < minMs || successes > SILENCE.successes) return null;
   // A canary that fails all its requests is not silent, and the error rate decides.
-  if (scorePoissonShortfall(withProbes + failures, expected) < SILENCE.logOdds) return null;
-  if (requests - withProbes >= expected / 4)
+  if (scorePoissonShortfall(successesWithProbes + failures, expected) < SILENCE.logOdds) return null;
+  // A canary that responds with statuses such as 404 is not silent either, but its error rate does not count them.
+  const hasManyUnsuccessfulResponses = requests - successesWithProbes >= expected / 4;
+  if (hasManyUnsuccessfulResponses)
     return buildFailure('client-errors', `hardly any of the canary's ${formatCount(requests)} requests succeeded`);
-  // If worker processes share a metrics port, every scrape may have missed the one that served the trickle.
-  // A drop on the canary alone only delays the verdict, because a hang can make its process restart.
+  // If worker processes share a metrics port, every scrape may have missed the one that served the trickle. Their
+  // counters then drop, which makes the counts incomplete. A drop on the canary alone only delays the verdict, because
+  // a hang can make its process restart.
   if (metric.quality.stable !== 'complete' || mayScrapesMissWorker(rollout, spec, metric, scrapedMs)) return null;
   const period = `${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
   const causes = hasSeries ? 'or fail before it counts a request' : 'or its metrics may have been renamed';

@@ -28,12 +28,11 @@ export const findVanishedRoute = ({ record }: Rollout, metric: MetricState): Van
     exposure: countAllRequests(counts),
   });
   const newRoutes = listCountedRoutes(after).filter((route) => getRouteCount(before, REQUESTS_KEY, route) === 0);
-  const newShare = sumBy(newRoutes, (route) => toShare(after, route).events) / countAllRequests(after);
+  const shareOfNewRoutes = sumBy(newRoutes, (route) => toShare(after, route).events) / countAllRequests(after);
   for (const route of listCountedRoutes(before)) {
     const [was, is] = [toShare(before, route), toShare(after, route)];
-    // The route may have been renamed.
-    if (!isClearlyHigher(was, is) || newShare > was.events / was.exposure / CLEAR_CHANGE.factor) continue;
-    return { route, was, is };
+    const mayBeRenamed = shareOfNewRoutes > was.events / was.exposure / CLEAR_CHANGE.factor;
+    if (isClearlyHigher(was, is) && !mayBeRenamed) return { route, was, is };
   }
   return null;
 };

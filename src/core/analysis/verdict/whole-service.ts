@@ -42,7 +42,10 @@ const SCRAPES_TO_SEE_RETURN = 4;
 /** Failures that followed a migration and outlasted a recheck will hardly end by themselves. */
 const MAX_HOLD_AFTER_MIGRATION_MS: Ms = 60_000;
 
-/** Returns stable's share of failed or slow requests before the release. Without history, its first step stands in. */
+/**
+ * Returns stable's share of failed or slow requests before the release, in the stream with this index, or null. Without
+ * history, the first step stands in once it has ended. Its record has only the first stream.
+ */
 export const findUsualRatio = ({ record: { steps } }: Rollout, spec: PlannedCounter, index: number): number | null => {
   const fromHistory = spec.signals?.baselineFailureRatios[index];
   if (fromHistory !== undefined) return fromHistory;
@@ -68,7 +71,7 @@ const computeLimit = (spec: PlannedCounter, bound: number | null, usualRatio: nu
   return isRelevantBound ? Math.max(times * usualRatio, usualRatio + slow) : null;
 };
 
-/** Returns stable's newest scrape of each pod, the one before it, and its recent scrapes without the worst pod. */
+/** Returns stable's counts in the last period, in the one before, and in both without the worst of several pods. */
 const cutStableScrapes = (scrapes: readonly ScrapeReading[], index: number, at: Ms, periodMs: Ms): RequestCounts[] => {
   const newest = scrapes.filter(({ to }) => to > at - periodMs);
   const earlier = scrapes.filter(({ to }) => to <= at - periodMs && to > at - 2 * periodMs);
@@ -79,6 +82,7 @@ const cutStableScrapes = (scrapes: readonly ScrapeReading[], index: number, at: 
   return cuts.map((cut) => sumScrapedCounts(cut, index));
 };
 
+/** Returns the newest counts of the stream with this index, and its limit from stable's history. Null without one. */
 const buildWindows = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -92,6 +96,7 @@ const buildWindows = (
 
   const at = getNewestScrapeTime(metric);
   const { counterIntervalMs } = rollout.plan.timings;
+  // A window is longer than a scrape interval, so that it has a scrape of every pod.
   const windowMs = Math.max(MIN_WINDOW_MS, 1.25 * counterIntervalMs);
   const listScrapesAfter = (version: VersionRole, start: Ms): readonly ScrapeReading[] =>
     (metric.recentScrapes?.readings[version] ?? []).filter(
@@ -118,6 +123,7 @@ const toOverloadSymptom = (index: number): Symptom => ({
   route: null,
 });
 
+/** Returns the degradation of the stream with this index, carried on from the last poll, or null if it has none. */
 const findStreamDegradation = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -158,6 +164,7 @@ export const trackDegradation = (rollout: Rollout, spec: PlannedCounter, metric:
   if (!isCanaryServing || !isPresetCheckEnabled(spec.signals, 'overload') || getNewestScrapeTime(metric) === 0)
     return metric;
   const found = metric.streams.flatMap((_, index) => findStreamDegradation(rollout, spec, metric, index) ?? []);
+  // Only one stream is recorded. The same one is kept while it is degraded, so that it keeps its history.
   return { ...metric, degraded: found.find(({ index }) => index === metric.degraded?.index) ?? found[0] };
 };
 
@@ -181,7 +188,7 @@ export const isOnlyStableBroken = (rollout: Rollout, spec: PlannedCounter, metri
   return !includesSickPod && compareWithIncidents(rollout, spec, metric, degraded) === 'lasts-longer';
 };
 
-/** Stable's failures are the canary's fault if they stop without it. Otherwise only the new version ends them. */
+/** Asks for one recheck. If stable's failures continue without the canary, only the new version ends them. */
 const judgeBrokenStable = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -194,20 +201,44 @@ const judgeBrokenStable = (
   return { ...buildFailure('breaks-stable', state), recheckCause };
 };
 
+/**
+ * Returns a text such as "requests fail on both versions: canary 20% (4/20), stable 18% (36/200), up from 0.1% before
+ * the rollout".
+ */
 const describeDegradedVersions = (spec: PlannedCounter, bound: number | null, windows: ServiceWindows): string => {
   const symptom =
     bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
   return `requests ${symptom} on both versions: ${formatFailureRates(windows)}, up from ${formatRatio(windows.usualRatio)} before the rollout`;
 };
 
-/** A canary that is worse than stable's history never passes. An incident gets time to end. */
+/** Holds the weight while an incident may end, and then fails the canary. `state` describes the degradation. */
+const holdUntilRecovery = (rollout: Rollout, degraded: Degradation, state: string): MetricVerdict => {
+  const { since, at, wasRechecked } = degraded;
+  const hasMigrated = describeJobsBeforeCanary(rollout.plan.target.wholeRelease) !== null;
+  const maxHoldMs = wasRechecked && hasMigrated ? MAX_HOLD_AFTER_MIGRATION_MS : MAX_DEGRADED_HOLD_MS;
+  const heldMs = at - Math.max(since, getLastRecheckEnd(rollout));
+  if (heldMs < maxHoldMs)
+    return buildVerdict(
+      'held',
+      `${state}. The weight is held until they recover, for up to ${formatDuration(maxHoldMs)}`,
+    );
+  const outcome = wasRechecked
+    ? 'The problem continued at weight 0, and has not ended'
+    : `They did not recover in ${formatDuration(heldMs)}`;
+  return buildFailure('overload', `${state}. ${outcome}`);
+};
+
+/**
+ * Returns the verdict while both versions are worse than stable's history, with which a canary never passes. A usual
+ * incident is waited out. Any other degradation gets one recheck if possible, and then limited time to end.
+ */
 const judgeDegradedVersions = (
   rollout: Rollout,
   spec: PlannedCounter,
   metric: MetricState,
   degraded: Degradation,
 ): MetricVerdict | null => {
-  const { index, ratio, since, at, wasRechecked } = degraded;
+  const { index, ratio, wasRechecked } = degraded;
   const incident = compareWithIncidents(rollout, spec, metric, degraded);
   const windows = buildWindows(rollout, spec, metric, index);
   if (incident === 'has-ended' || windows === null) return null;
@@ -223,21 +254,10 @@ const judgeDegradedVersions = (
     return { ...buildFailure('overload', state), recheckCause };
   }
 
-  const jobs = describeJobsBeforeCanary(rollout.plan.target.wholeRelease);
-  const maxHoldMs = wasRechecked && jobs !== null ? MAX_HOLD_AFTER_MIGRATION_MS : MAX_DEGRADED_HOLD_MS;
-  const heldMs = at - Math.max(since, getLastRecheckEnd(rollout));
-  if (heldMs < maxHoldMs)
-    return buildVerdict(
-      'held',
-      `${state}. The weight is held until they recover, for up to ${formatDuration(maxHoldMs)}`,
-    );
-  const outcome = wasRechecked
-    ? 'The problem continued at weight 0, and has not ended'
-    : `They did not recover in ${formatDuration(heldMs)}`;
-  return buildFailure('overload', `${state}. ${outcome}`);
+  return holdUntilRecovery(rollout, degraded, state);
 };
 
-/** With rare scrapes, a step could end before they show that stable's failures have returned with the canary. */
+/** Keeps the step open after stable has recovered in a recheck, until scrapes can show that its failures are back. */
 const awaitReturnOfFailures = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
   const recheck = rollout.analysis.rechecks?.at(-1);
   if (recheck?.outcome !== 'recovered' || recheck.rollbackReason.cause !== 'breaks-stable') return null;

@@ -16,7 +16,7 @@ const withBypass: ShareModel = (weight, routed) => weight * routed;
 
 const PERCENTS = Array.from({ length: 100 }, (_, index) => (index + 1) / 100);
 
-/** Returns the log-likelihood of the windows under a model, with the best-fitting of these parts. */
+/** Returns the binomial log-likelihood of the responses' split between the versions, at the best of these parts. */
 const fitModel = (windows: readonly ShareWindow[], model: ShareModel, parts: readonly number[]): number => {
   const computeLogLikelihood = (part: number): number =>
     sumBy(windows, ({ weight, canary, stable }) => {
@@ -26,7 +26,7 @@ const fitModel = (windows: readonly ShareWindow[], model: ShareModel, parts: rea
   return Math.max(...parts.map(computeLogLikelihood));
 };
 
-/** Scores that the canary has less than `minPart` of its responses, for whichever reason. */
+/** Scores that the canary has less than `minPart` of its responses, by a generalised likelihood ratio test. */
 export const scoreShortfall = (windows: readonly ShareWindow[], minPart: number): number => {
   const healthyParts = PERCENTS.filter((part) => part >= minPart);
   return fitModel(windows, withHangs, PERCENTS) - fitModel(windows, withHangs, healthyParts);
@@ -46,14 +46,17 @@ export interface ServiceTotal {
   readonly requests: number;
 }
 
-/** Each response of the canary stands for at most `hangsPerResponse` requests that hang. */
+/**
+ * Returns a window's total. At a weight of 50%, 100 responses of stable and 60 of the canary are 160 responses to 200
+ * requests. Each response of the canary stands for at most `hangsPerResponse` requests that hang.
+ */
 export const toServiceTotal = (window: ShareWindow, hangsPerResponse = Infinity): ServiceTotal => {
   const { ms, canary, stable } = window;
   const hangs = Math.min(countDueResponses(window) - canary, hangsPerResponse * Math.max(1, canary));
   return { durationMs: ms, responses: canary + stable, requests: canary + stable + Math.max(0, hangs) };
 };
 
-/** At weight 0, the service's responses return to its rate of requests if the canary is the cause. */
+/** At weight 0, the responses per millisecond return to the rate of requests if the canary is the cause. */
 export const toHangDoubt = ({ responses, requests, durationMs }: ServiceTotal): Doubt => ({
   ...UNANSWERED,
   degradedLevel: responses / durationMs,
@@ -62,7 +65,8 @@ export const toHangDoubt = ({ responses, requests, durationMs }: ServiceTotal): 
 
 /**
  * Scores hangs against a bypass by the service's totals. With a bypass, the rate of responses is constant. With hangs,
- * the rate of requests is constant instead.
+ * the rate of requests is, and each period answers only a share of them. This is the Poisson likelihood ratio of the
+ * two, each at its best-fitting rate, at which the rates cancel out. A drifting rate (`dispersion`) weakens it.
  */
 export const scoreHangsByTotals = (totals: readonly ServiceTotal[], withoutCanary: ServiceRate | null): number => {
   const before = withoutCanary === null ? [] : [{ ...withoutCanary, responses: withoutCanary.requests }];

@@ -13,12 +13,13 @@ import { MIN_EXPECTED_REQUESTS, measureShareOfWork, type ShareWindow } from './s
 /** Chance must be ruled out, with this log-likelihood ratio, for a canary that does `margin` times the least share. */
 const LOW_SHARE = { margin: 1.5, logOdds: Math.log(1_000) } as const;
 
+/** Holds, and then fails, a canary that clearly finishes too few of the jobs that its weight stands for. */
 export const answerShareOfJobs = (window: ShareWindow, progress: StepProgress): MetricVerdict | null => {
-  const { events: jobs, exposure: share } = measureShareOfWork([window]);
-  const minJobs = MIN_SHARE_OF_JOBS * share;
-  if (share < MIN_EXPECTED_REQUESTS || jobs >= minJobs) return null;
+  const { events: jobs, exposure: dueJobs } = measureShareOfWork([window]);
+  const minJobs = MIN_SHARE_OF_JOBS * dueJobs;
+  if (dueJobs < MIN_EXPECTED_REQUESTS || jobs >= minJobs) return null;
   if (scorePoissonShortfall(jobs, LOW_SHARE.margin * minJobs) < LOW_SHARE.logOdds) return null;
-  const explanation = `the canary finished ${formatCount(jobs)} jobs, although its share was about ${formatCount(share)}. Either it is stuck or slow, or the queue gives it too few`;
+  const explanation = `the canary finished ${formatCount(jobs)} jobs, although its share was about ${formatCount(dueJobs)}. Either it is stuck or slow, or the queue gives it too few`;
   return holdAtEndOfStep(buildFailure('unanswered', explanation), progress);
 };
 

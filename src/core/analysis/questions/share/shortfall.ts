@@ -38,7 +38,10 @@ export interface ShortfallCounts {
   readonly canRunControl: boolean;
 }
 
-/** The log-likelihood ratios of a shortfall that is worth a look, and of one that is worth an experiment by itself. */
+/**
+ * A shortfall is ignored below the log-likelihood ratio `suspect`. From `likely` on, evidence of hangs can decide. From
+ * `clear` on, it is worth a control even without that evidence.
+ */
 const SHORTFALL_LOG_ODDS = { suspect: Math.log(20), likely: Math.log(100), clear: Math.log(1_000) } as const;
 /** With this log-likelihood ratio for or against hangs, the cause of a shortfall counts as known. */
 const KNOWN_CAUSE_LOG_ODDS = Math.log(20);
@@ -87,7 +90,11 @@ interface HangEvidence {
   readonly missingShare: number;
 }
 
-/** Returns null without a shortfall at the newest weight, because an experiment would have nothing to observe. */
+/**
+ * Weighs hangs against a bypass, by the service's totals or by the canary's share. Both tests use the same counts, so
+ * only one counts, and the share only if it is strong. Returns null without a shortfall at the newest weight, because
+ * an experiment would have nothing to observe.
+ */
 const weighHangs = (counts: ShortfallCounts): HangEvidence | null => {
   const { split, windows, withoutCanary, weight } = counts;
   const totals = fitServiceTotals(counts);
@@ -112,7 +119,7 @@ const MIN_MISSING_SHARE = 0.06;
 /** A weight that yields less evidence than this is not worth holding. */
 const MIN_LOG_ODDS_PER_MINUTE = 3;
 
-/** False if the current weight hides the hangs in the service's total. A higher weight shows them sooner. */
+/** True if a minute at this weight would give enough evidence of hangs. If not, a higher weight shows them sooner. */
 const canWeightShowHangs = ({ windows, withoutCanary }: ShortfallCounts, evidence: HangEvidence): boolean => {
   const { newest, missingShare, isFromShare } = evidence;
   const hasEarlierTotal = withoutCanary !== null || windows.length > 1;
@@ -123,12 +130,14 @@ const canWeightShowHangs = ({ windows, withoutCanary }: ShortfallCounts, evidenc
 };
 
 /**
- * A scrape that spans two weights is split as if no request bypassed the route, which understates stable's count at the
- * higher weight. So a finding needs whole scrapes, and two of them if it rests on the share alone.
+ * True once the current weight has lasted for a whole scrape, or for two if the finding rests on the share alone. A
+ * scrape that spans two weights is split as if no request bypassed the route, which understates stable's count at the
+ * higher weight.
  */
 const isWeightMeasured = ({ msAtWeight, scrapeMs }: ShortfallCounts, { hasTotalFallen }: HangEvidence): boolean =>
   msAtWeight >= (hasTotalFallen ? 1 : 2) * scrapeMs;
 
+/** Returns a text such as "the canary served 60 of about 100 requests. The others may get no response". */
 const describeShortfall = ({ split, windows }: ShortfallCounts, evidence: HangEvidence): string => {
   const { answered, due } = sumResponses(windows);
   const state = `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests`;
@@ -151,14 +160,17 @@ export const answerShortfall = (counts: ShortfallCounts, progress: StepProgress)
   const explanation = describeShortfall(counts, evidence);
   const doubt = { ...buildFailure('unanswered', explanation), recheckCause: toHangDoubt(evidence.newest) };
   const isMeasured = isWeightMeasured(counts, evidence);
-  const canDecideHere = shortfall >= SHORTFALL_LOG_ODDS.likely && canWeightShowHangs(counts, evidence);
-  const evidenceScore = HANG_EVIDENCE_WEIGHT * Math.exp(Math.min(MAX_LOG_ODDS, evidence.logOdds));
-  if (canDecideHere && isMeasured && evidenceScore >= progress.rollbackOdds) return { ...doubt, evidenceScore };
+  const canDecideAtWeight = shortfall >= SHORTFALL_LOG_ODDS.likely && canWeightShowHangs(counts, evidence);
 
+  // Enough evidence of hangs needs no further step.
+  const evidenceScore = HANG_EVIDENCE_WEIGHT * Math.exp(Math.min(MAX_LOG_ODDS, evidence.logOdds));
+  if (canDecideAtWeight && isMeasured && evidenceScore >= progress.rollbackOdds) return { ...doubt, evidenceScore };
+
+  // Otherwise a clear shortfall gets a control at the end of the last step, which is held until then.
   const needsControl = progress.isLastStep && counts.split === 'requests' && counts.canRunControl;
   if (needsControl && progress.isOver && isMeasured && shortfall >= SHORTFALL_LOG_ODDS.clear) return doubt;
 
   // A recheck would end the canary's sticky sessions, so only a fall of the total may hold their weight.
-  const isSuspect = canDecideHere && (counts.split !== 'sessions' || evidence.hasTotalFallen);
+  const isSuspect = canDecideAtWeight && (counts.split !== 'sessions' || evidence.hasTotalFallen);
   return isSuspect || needsControl ? holdForEvidence(explanation, progress) : null;
 };

@@ -42,9 +42,11 @@ export const findSilentPeriod = (
   const { answered, due } = sumResponses(windows);
   const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
   // If some requests bypass the route, the canary had only a part of its share before the silence too.
-  const earlierPart = hasAnswered ? Math.min(1, answered / Math.max(1, due - silence.expectedRequests)) : 1;
+  const dueBeforeSilence = Math.max(1, due - silence.expectedRequests);
+  const earlierPart = hasAnswered ? Math.min(1, answered / dueBeforeSilence) : 1;
   const expectedRequests = silence.expectedRequests * earlierPart;
-  if (expectedRequests < MIN_EXPECTED_REQUESTS + 2 * probesPerMs * silence.ms) return null;
+  const marginForProbes = 2 * probesPerMs * silence.ms;
+  if (expectedRequests < MIN_EXPECTED_REQUESTS + marginForProbes) return null;
   return { ms: silence.ms, expectedRequests, hasAnswered };
 };
 
@@ -55,6 +57,7 @@ const IDLE_CAUSES: Readonly<Record<Split, string>> = {
   queue: 'Either it is stuck, or the queue gives it no jobs',
 };
 
+/** The text reads "the canary served no user requests for 45s, although about 90 were expected", and then a cause. */
 const buildIdleFailure = (split: Split, { ms, expectedRequests, hasAnswered }: SilentPeriod): MetricVerdict => {
   const nothing = split === 'queue' ? 'finished no jobs' : 'served no user requests';
   const state = `the canary ${nothing} for ${formatDuration(ms)}, although about ${formatCount(expectedRequests)} were expected`;
@@ -72,6 +75,7 @@ export interface IdleLimits {
   readonly maxMs: Ms;
 }
 
+/** Fails a canary that has been idle for `maxMs`. From `suspectMs` on, it only keeps the step from ending. */
 export const answerSilentPeriod = (
   split: Split,
   idle: SilentPeriod,
@@ -90,8 +94,8 @@ const MIN_RISE_AT_WEIGHT_0 = 1.25;
  * idle. They are then served by stable, so the service's total only rises at weight 0 if the canary hangs.
  */
 export const doubtIdleConnections = (idle: SilentPeriod, windows: readonly ShareWindow[]): MetricVerdict | null => {
-  const getLaterMs = (index: number): Ms => sumBy(windows.slice(index + 1), ({ ms }) => ms);
-  const idleTotals = windows.filter((_, index) => getLaterMs(index) < idle.ms).map((window) => toServiceTotal(window));
+  const reachesIntoSilence = (index: number): boolean => sumBy(windows.slice(index + 1), ({ ms }) => ms) < idle.ms;
+  const idleTotals = windows.filter((_, index) => reachesIntoSilence(index)).map((window) => toServiceTotal(window));
   const total = {
     durationMs: sumBy(idleTotals, ({ durationMs }) => durationMs),
     responses: sumBy(idleTotals, ({ responses }) => responses),
@@ -103,8 +107,8 @@ export const doubtIdleConnections = (idle: SilentPeriod, windows: readonly Share
 };
 
 /**
- * With sticky sessions, only new clients reach the canary, so it gets all of `timeoutMs`. `msAtWeight` is the time for
- * which it has had a weight that should bring it clients.
+ * Holds an idle canary with sticky sessions for all of `timeoutMs` before it fails, because only new clients reach it.
+ * `msAtWeight` is the time for which it has had a weight that should bring it clients.
  */
 export const answerIdleSessions = (idle: SilentPeriod, msAtWeight: Ms, timeoutMs: Ms): MetricVerdict => {
   const text = `the canary served no user requests for ${formatDuration(idle.ms)}. ${IDLE_CAUSES.sessions}`;
@@ -133,6 +137,7 @@ const isCountPerPodFlat = (first: ShareWindow, last: ShareWindow): boolean => {
   return last.canary <= FLAT_COUNT.factor * countAtFirstRate + FLAT_COUNT.extraRequests * pods;
 };
 
+/** True if each pod got more of the weight between two windows, and the canary's part of its due work clearly fell. */
 const hasFallenBehindWeight = (first: ShareWindow, last: ShareWindow): boolean => {
   const getWeightPerPod = ({ weight, ms, canaryPodMs }: ShareWindow): number => (weight * ms) / canaryPodMs;
   if (getWeightPerPod(last) < MIN_FALL_BEHIND_WEIGHT * getWeightPerPod(first)) return false;
@@ -147,11 +152,13 @@ const hasSmallPartOfShare = (windows: readonly ShareWindow[]): boolean => {
 };
 
 /**
- * Fails a canary whose count stayed the same on each pod while its weight rose, as only probes do. Health checks that
- * nobody declared would otherwise hide that it has no users.
+ * Fails a canary whose count stayed the same on each pod while its weight rose, as only probes do. At the end of the
+ * last step, a flat count far below its share is enough. Health checks that nobody declared would otherwise hide that
+ * it has no users.
  */
 export const answerOnlyProbes = (windows: readonly ShareWindow[], progress: StepProgress): MetricVerdict | null => {
   const [first, last] = [windows[0], windows.at(-1)];
+  // The test needs two steps, and series that name the pods.
   if (!first?.canaryPodMs || !last?.canaryPodMs || first === last) return null;
   if (!mayBeOnlyProbes(first) || !isCountPerPodFlat(first, last)) return null;
   const isLastChance = progress.isLastStep && progress.isOver;

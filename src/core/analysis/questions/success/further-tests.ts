@@ -41,11 +41,13 @@ export interface HistoryCounts {
 const MIN_SCORE_WITHOUT_HISTORY = 1.5;
 
 /**
- * Compares the error rate with stable's history too. With little traffic and a high weight, stable has too few requests
- * to show that it does not fail. An incident may have begun since the history ended, so a finding is always a doubt.
+ * Holds or fails a canary that fails more often than stable does in this rollout and its history together. With little
+ * traffic and a high weight, stable alone has too few requests to show that it does not fail. An incident may have
+ * begun since the history ended, so a failure always asks for a recheck.
  */
 export const answerAgainstHistory = (counts: HistoryCounts, progress: StepProgress): MetricVerdict | null => {
   const { evidence, settings, history } = counts;
+  // A stable that fails more often than before cannot be pooled with its history.
   if (hasFailureRatioRisen(evidence.reference, history)) return null;
   const [canary, stable] = [evidence.subject, addRequestCounts(history, evidence.reference)];
   const evidenceScore = FURTHER_TEST_WEIGHT * scoreTotals(canary, stable, settings);
@@ -96,8 +98,9 @@ export const answerUncountedErrors = (
 /** Clients give up on the canary if it has this share of such requests, and clearly this multiple of stable's. */
 const CLIENT_ABORTS = { minShare: 0.01, factor: 3, logOdds: Math.log(1_000) } as const;
 
-/** A router counts a request that hangs when its client gives up, with a status that a query for 5xx takes for a success. */
+/** Fails a canary whose clients give up far more often than stable's. `failures` counts those requests here. */
 export const answerClientAborts = ({ canary, stable }: CountsByVersion, minFailures: number): MetricVerdict | null => {
+  // A router counts a hang when its client gives up, with a status that a query for 5xx takes for a success.
   if (canary.failures < Math.max(minFailures, CLIENT_ABORTS.minShare * canary.requests)) return null;
   const logOdds = scoreHigherRate(toFailureRate(canary), toFailureRate(stable), CLIENT_ABORTS.factor);
   if (logOdds < CLIENT_ABORTS.logOdds) return null;
@@ -106,11 +109,13 @@ export const answerClientAborts = ({ canary, stable }: CountsByVersion, minFailu
 
 /** Health probes that were not subtracted look like successes, so this many still count as none. */
 const MAX_STRAY_PROBES = 3;
+const MIN_FAILURES_PER_PROBE = 5;
 
 /** True if stable mostly succeeds and the canary hardly ever does, however few requests that rests on. */
 export const hasHardlyAnySuccess = ({ canary, stable }: CountsByVersion): boolean => {
   const successes = canary.requests - canary.failures;
-  return successes <= MAX_STRAY_PROBES && canary.failures > 5 * successes && 2 * stable.failures < stable.requests;
+  const mayBeOnlyProbes = successes <= MAX_STRAY_PROBES && canary.failures > MIN_FAILURES_PER_PROBE * successes;
+  return mayBeOnlyProbes && 2 * stable.failures < stable.requests;
 };
 
 /** Fewer new errors than this may come from one lost connection. */

@@ -104,11 +104,13 @@ export const addLogsReading = (before: LogsState, reading: LogsReading, context:
   if (canary.pods.length === 0 || stable.pods.length === 0 || ms <= 0) return readState;
 
   const counts = { canary: sumPodLogCounts(canary, ms), stable: sumPodLogCounts(stable, ms) };
-  // Dividing by the extrapolation factor keeps an error in a partly read log from counting as several.
+  // A partly read log's errors were extrapolated by `1 / coverage`. Undoing that keeps one from counting as several.
   const divisor = Math.max(
     1,
     ...[...canary.pods, ...stable.pods].flatMap((pod) => [pod.errors / MAX_ERRORS_PER_POD_AND_READ, 1 / pod.coverage]),
   );
+  // The test compares each version's share of the errors with its share of `requests`. Logs have none, so the pod time
+  // that was read takes their place, weighted by each pod's load.
   const load = computeCanaryPodLoad(canary.readyPods, stable.readyPods, context);
   const subject = { requests: counts.canary.coveredPodMs * load, failures: counts.canary.errors / divisor };
   const reference = { requests: counts.stable.coveredPodMs, failures: counts.stable.errors / divisor };
@@ -143,6 +145,7 @@ const formatLogErrorRate = (counts: LogCounts): string =>
 export const formatLogErrorRates = ({ canary, stable }: CountsByVersion): string =>
   `canary ${formatLogErrorRate(canary)}, stable ${formatLogErrorRate(stable)} per pod`;
 
+/** Returns the verdict on the logs. A rollback needs the weighted score, while a hold needs only the test's own. */
 export const computeLogsVerdict = (state: LogsState, context: LogsContext): MetricVerdict => {
   const ownScore = computeLogsScore(state.evidence, context);
   const evidenceScore = LOGS_WEIGHT * ownScore;

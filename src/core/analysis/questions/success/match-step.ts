@@ -10,12 +10,12 @@ import { formatFailureRates } from '../verdict-text.ts';
  * in the last minute. Even at a normal error rate of 20%, half of a batch fails by chance only twice in a million
  * times.
  */
-const REQUESTS_PER_BLOCK = 50;
+const REQUESTS_PER_BATCH = 50;
 
-const areMostMatchedUsersFailing = (headerRouting: RequestCounts, others: RequestCounts): boolean =>
-  headerRouting.failures >= REQUESTS_PER_BLOCK / 2 &&
-  computeFailureRatio(headerRouting) >= 0.5 &&
-  computeFailureRatio(others) < computeFailureRatio(headerRouting) / 2;
+const areMostMatchedUsersFailing = (cohort: RequestCounts, others: RequestCounts): boolean =>
+  cohort.failures >= REQUESTS_PER_BATCH / 2 &&
+  computeFailureRatio(cohort) >= 0.5 &&
+  computeFailureRatio(others) < computeFailureRatio(cohort) / 2;
 
 const NOT_ANALYSED_TEXT = 'not analysed, because a cohort is not a random sample of users';
 
@@ -24,12 +24,14 @@ const NOT_ANALYSED_TEXT = 'not analysed, because a cohort is not a random sample
  * whatever the version, so the metric fails only if most of the cohort's requests fail.
  */
 export const analyseMatchStep = (spec: PlannedMetric | undefined, metric: MetricState): MetricState => {
+  // The sequential test does not run in this step, so its `pending` counts collect the current batch.
   const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
   const ignored = { ...metric, verdict: buildVerdict('ignored', NOT_ANALYSED_TEXT) };
   if (spec?.kind !== 'counted' || canary === null || stable === null) return ignored;
   if (!areMostMatchedUsersFailing(canary, stable)) {
-    const streams = metric.streams.map((stream) => ({ ...stream, pending: { stable: null, canary: null } }));
-    return canary.requests < REQUESTS_PER_BLOCK ? ignored : { ...ignored, streams };
+    if (canary.requests < REQUESTS_PER_BATCH) return ignored;
+    const withEmptyBatch = metric.streams.map((stream) => ({ ...stream, pending: { stable: null, canary: null } }));
+    return { ...ignored, streams: withEmptyBatch };
   }
   const explanation = `${formatFailureRates({ canary, stable })} in the latest requests. The canary fails for most of the cohort`;
   return { ...metric, verdict: { kind: 'failed', evidenceScore: null, explanation } };

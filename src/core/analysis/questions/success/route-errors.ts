@@ -50,8 +50,9 @@ export const formatRouteErrorRates = (counts: MetricState['counts'], route: stri
 type RouteComparison = ResponseComparison & { readonly route: string };
 
 /**
- * Finds the route with the most evidence of a regression. Its score is divided by the number of routes, to correct for
- * multiple tests. Returns null if the canary served fewer than two routes.
+ * Finds the route with the most evidence of a regression, or null if the canary served fewer than two routes. A route's
+ * score is the mean of the usual test and the test for a broken route, and a mean of evidence scores is one too. It is
+ * divided by the number of routes, as Bonferroni's correction for multiple tests.
  */
 export const findWorstRoute = (steps: readonly StepResponses[], dispersion: number): RouteComparison | null => {
   const routes = listCountedRoutes(addRouteCounts(steps.map(({ canary }) => canary)));
