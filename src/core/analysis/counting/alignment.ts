@@ -51,6 +51,8 @@ const SIMULTANEOUS_SCRAPE_MS: Ms = 500;
  * The latest scrapes of any two live targets are at most this many scrape intervals apart: one interval, plus a margin.
  */
 export const MAX_SCRAPE_INTERVALS_APART = 1.25;
+/** A series without a point for this many scrape intervals has missed a scrape. */
+export const MAX_SCRAPE_GAP_INTERVALS = 1.5;
 
 /** Rounds away floating-point error, so that prorated counts add up to whole numbers again. */
 const roundToSixDecimals = (amount: number): number => Math.round(amount * 1e6) / 1e6;
@@ -73,6 +75,7 @@ const prorateScrape = ({ requests, failures, counts }: ScrapeReading, share: num
   counts: Object.fromEntries(Object.entries(counts).map(([key, count]) => [key, share * count])),
 });
 
+/** Returns the end of the last reading, or 0 without any. The readings must be oldest first. */
 export const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.at(-1)?.to ?? 0;
 
 /** Counts the scrape targets that had begun before this time, and whose scrapes had not stopped. */
@@ -98,6 +101,22 @@ const prorateScrapesDuring = (
     const shareInRange = durationMs > 0 ? computeOverlapMs(scrape, range) / durationMs : 1;
     return prorateScrape(scrape, share * shareInRange);
   });
+};
+
+/**
+ * Pairs a reading with the counts that the reference's scraped targets had in the same time range. Those counts are
+ * divided among the subject's targets, so that no request counts twice. With 2 subject targets, each gets half.
+ */
+const pairWithReference = (
+  reading: OpenReading,
+  scrapedTargets: readonly (readonly ScrapeReading[])[],
+  targetCounts: Readonly<Record<'subject' | 'reference', number>>,
+): ReadingPair => {
+  const share = 1 / Math.max(1, targetCounts.subject);
+  const reference = sumCountsIfAny(scrapedTargets.flatMap((scrapes) => prorateScrapesDuring(reading, scrapes, share)));
+  const scaleToAllTargets = Math.max(1, targetCounts.reference / Math.max(1, scrapedTargets.length));
+  const totalReferenceRequests = (reference?.requests ?? 0) * scaleToAllTargets;
+  return { stepIndex: reading.stepIndex, to: reading.to, subject: reading, reference, totalReferenceRequests };
 };
 
 /**
@@ -131,16 +150,10 @@ export const alignCanaryAndStableScrapes = (
   const openReadings: OpenReading[] = [];
   const uncoveredReadings: OpenReading[] = [];
   for (const reading of open) {
-    const { to, stepIndex } = reading;
-    // The other version's counts are divided among the scrape targets of the version under test, so that no request
-    // counts twice.
-    const share = 1 / Math.max(1, countLiveTargets(subjectTargets, to, scrapeMs));
+    const { to } = reading;
     const scrapedTargets = referenceTargets.filter((scrapes) => getLastScrapeTime(scrapes) >= to - toleranceMs);
-    const referenceParts = scrapedTargets.flatMap((scrapes) => prorateScrapesDuring(reading, scrapes, share));
-    const reference = sumCountsIfAny(referenceParts);
-    const scaleToAllTargets = Math.max(1, referenceTargetCount / Math.max(1, scrapedTargets.length));
-    const totalReferenceRequests = (reference?.requests ?? 0) * scaleToAllTargets;
-    const pair = { stepIndex, to, subject: reading, reference, totalReferenceRequests };
+    const targetCounts = { subject: countLiveTargets(subjectTargets, to, scrapeMs), reference: referenceTargetCount };
+    const pair = pairWithReference(reading, scrapedTargets, targetCounts);
 
     const areAllScraped = scrapedTargets.length >= Math.max(1, referenceTargetCount);
     const areOthersOverdue = getLastScrapeTime(referenceReadings) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
@@ -149,7 +162,7 @@ export const alignCanaryAndStableScrapes = (
       continue;
     }
     openReadings.push(reading);
-    if (reference === null) uncoveredReadings.push(reading);
+    if (pair.reference === null) uncoveredReadings.push(reading);
     else provisionalPairs.push(pair);
   }
   return {

@@ -18,13 +18,13 @@ import { listPodIntervals, type PodInterval } from './intervals.ts';
 
 const DISPROVED_KEY = 'probes-not-counted';
 
-/** A ready pod has answered its readiness probe, so it would have a series if the app counted that probe. */
+/** True if a ready canary has never had a series. It would have one if the app counted its readiness probe. */
 const lacksSeriesAlthoughReady = (cursors: Cursors, canary: Sample): boolean =>
   canary.isEmptyOnPods === true &&
   // A pod that had series and lost them has restarted.
   listSeenPods(cursors, 'canary').length === 0;
 
-/** The kubelet may be late by this share of a probe's period. */
+/** The kubelet may be late by this share of a probe's period. A probe every 10s is thus due twice in 22s to 31s. */
 const PROBE_DELAY_SHARE = 0.2;
 
 /** True if any run of one pod's consecutive scrapes has fewer requests than the kubelet must have sent in that time. */
@@ -46,8 +46,8 @@ const hasFewerRequestsThanProbes = (scrapes: readonly PodInterval[], probes: rea
 };
 
 /**
- * True if the canary counted fewer requests than its probes sent. Probes pause while a pod starts or terminates, so only
- * a single pod counts, during a step that it was ready for.
+ * True if the canary counted fewer requests than its probes sent. Probes pause while a pod starts or terminates, so the
+ * answer is false unless the canary has a single pod, and that pod's scrapes are from a step that it was ready for.
  */
 const isCanaryMissingProbes = ({ plan, stage, observation }: Rollout, { probes }: Signals, canary: Sample): boolean => {
   const { verifiedAt } = stage;
@@ -60,7 +60,7 @@ const isCanaryMissingProbes = ({ plan, stage, observation }: Rollout, { probes }
   return podCount === 1 && hasFewerRequestsThanProbes(scrapes, runningProbes);
 };
 
-/** Records in the cursors if the canary's sample shows that the app does not count its probes. */
+/** Returns the cursors, with a flag added if the canary's sample shows that the app does not count its probes. */
 export const checkAssumedProbes = (rollout: Rollout, cursors: Cursors, signals?: Signals, canary?: Sample): Cursors => {
   if (signals === undefined || canary === undefined || !isGuessingProbes(signals, cursors)) return cursors;
   // An app may count the probes of one path, but not of another.
@@ -76,15 +76,16 @@ export const checkAssumedProbes = (rollout: Rollout, cursors: Cursors, signals?:
 
 export const wereProbesDisproved = (cursors: Cursors): boolean => cursors[DISPROVED_KEY] !== undefined;
 
+/** True while probes are subtracted without proof that the app counts them. */
 export const isGuessingProbes = ({ areProbesAssumed }: Signals, cursors: Cursors): boolean =>
   areProbesAssumed === true && !wereProbesDisproved(cursors);
 
 /**
- * Drops the probes without a route once the canary has shown that the app does not count them. An app that leaves its
- * probes out of its metrics is not assumed to count its scrapes either.
+ * Returns the signals without their assumptions, once the canary has shown that the app does not count its probes. Only
+ * the probes without a route were assumed. Such an app is not assumed to count its scrapes either.
  */
 export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors): Signals => {
-  if (!signals.areProbesAssumed || isGuessingProbes(signals, cursors)) return signals;
+  if (!signals.areProbesAssumed || !wereProbesDisproved(cursors)) return signals;
   const probes = signals.probes.filter(({ route }) => route !== null);
   if (!signals.areScrapesAssumed) return { ...signals, probes };
   const { directScrape: _unused, areScrapesAssumed: _disproved, ...certain } = signals;
@@ -109,27 +110,35 @@ export const mayHaveHadTraffic = (
   return canaryWeights.some((weight) => weight !== weightWithoutTraffic);
 };
 
-/** This is below a half, because the expected number comes from stable, which then lacks users too. */
+/**
+ * If the app counts its probes, the canary lacks no users. If it does not, it lacks as many as were subtracted. The
+ * limit is below the midpoint, because the expected number comes from stable, which then lacks users too.
+ */
 const MIN_MISSING_SHARE_OF_PROBES = 1 / 3;
 
 /**
- * True if the assumed probes may have been users: the canary lacks enough users for its weight, or that is not known
- * yet.
+ * True if the assumed probes may have been users: the canary has fewer users than its weight should send it, or that is
+ * not known yet. If 30 requests were subtracted, at least 10 users must be missing.
  */
 export const mayUsersHaveBeenSubtracted = ({ plan, analysis }: Rollout, name: string): boolean => {
   // Without a history, the service may have so few users that probes would hide their failures in every step.
   if (getMetricCalibration(plan.analysis, name).history === null) return false;
-  // Only a preset's error metric measures the traffic, and not under Flagger or Argo Rollouts.
-  const measuringMetric = analysis.metrics.find(({ traffic, assumedScrapes }) => traffic && assumedScrapes);
-  if (measuringMetric?.traffic === undefined) return plan.controller === undefined;
-  const { answered, due } = countExpectedRequests(measuringMetric.traffic, plan);
+  // Only a preset's error metric measures the traffic. Its `assumedScrapes` also counts the assumed probes.
+  const { traffic, assumedScrapes: subtractedRequests = 0 } =
+    analysis.metrics.find((metric) => metric.traffic && metric.assumedScrapes) ?? {};
+  // Under Flagger or Argo Rollouts the traffic is never measured, so the probes stay subtracted.
+  const canMeasureTraffic = plan.controller === undefined;
+  if (traffic === undefined) return canMeasureTraffic;
+  const { answered, due } = countExpectedRequests(traffic, plan);
   const missingUsers = due - answered;
-  return due === 0 || missingUsers >= MIN_MISSING_SHARE_OF_PROBES * (measuringMetric.assumedScrapes ?? 0);
+  return due === 0 || missingUsers >= MIN_MISSING_SHARE_OF_PROBES * subtractedRequests;
 };
 
 /**
- * Counts the assumed probes as successful users again, so that a wrong assumption cannot fail a version. A mean latency
- * is computed from the counts by route, which for an error metric also measure the traffic share and must not change.
+ * Counts a reading's assumed probes as users again, so that a wrong assumption cannot fail a version.
+ *
+ * A latency metric gets them back in its counts by route too, because its mean is computed from those. An error metric
+ * does not, because its counts by route also measure the traffic share.
  */
 export const withAssumedProbesAsUsers = (reading: ScrapeReading, kind: 'counted' | 'latency'): ScrapeReading => {
   const { assumedProbes, requests, failures, counts } = reading;

@@ -17,13 +17,15 @@ import {
 import { getVersionUnderTest } from './metric-state.ts';
 import { filterSampleSeries, listRequestSeries } from './new-series.ts';
 
-/** True if the metric compares the canary with stable's baseline from before the selector switch. */
+const switchesSelector = ({ selectors }: Target): boolean => selectors !== undefined;
+
+/** True if the canary is compared with stable's counts from before the switch. A `measured` query has no counts. */
 export const usesStableBaseline = ({ plan }: Pick<Rollout, 'plan'>, spec: PlannedMetric): boolean =>
-  plan.target.selectors !== undefined && spec.kind !== 'measured';
+  switchesSelector(plan.target) && spec.kind !== 'measured';
 
 /** True if the current step records stable's baseline, which happens before the selector switch. */
 export const isBaselineStep = ({ plan, phase, traffic }: Rollout): boolean =>
-  plan.target.selectors !== undefined && phase === 'progressing' && traffic.desired.canary === 0;
+  switchesSelector(plan.target) && phase === 'progressing' && traffic.desired.canary === 0;
 
 /**
  * True if a version has no users during a blue-green switch of the Service's selector, and so must not be counted.
@@ -38,6 +40,7 @@ export const isVersionWithoutUsers = (rollout: Rollout, spec: PlannedMetric, ver
 
 /**
  * Compares all of the canary's requests with stable's counts from before the selector switch, in a two-sample test.
+ * The evidence is computed anew on each call, because updating it would count the same baseline again.
  *
  * Testing against an upper limit of stable's error rate (`computeFailureRatioUpperLimit`) would be too lenient, because
  * stable was counted for only one short step. With an allowance for bursts, 0 failures in 77 requests would tolerate an
@@ -45,11 +48,11 @@ export const isVersionWithoutUsers = (rollout: Rollout, spec: PlannedMetric, ver
  */
 export const compareWithStableBaseline = (
   { evidence, total }: EvidenceStream,
-  tick: EvidenceObservation,
+  latest: EvidenceObservation,
   settings: EvidenceSettings,
 ): Evidence => {
-  const subject = addRequestCounts(evidence.subject, tick.subject);
-  return updateEvidence(NO_EVIDENCE, { step: tick.step, subject, reference: total.stable }, settings);
+  const subject = addRequestCounts(evidence.subject, latest.subject);
+  return updateEvidence(NO_EVIDENCE, { step: latest.step, subject, reference: total.stable }, settings);
 };
 
 /**
@@ -62,10 +65,11 @@ const isScrapedViaService = ({ id }: Series, service: string | null): boolean =>
   SERVICE_LABELS.some((label) => parseSeriesLabels(id).get(label) === service);
 
 /**
- * After a selector switch, both Services select the canary's pods, so a ServiceMonitor scrapes each pod twice. Only the
- * series scraped through the canary Service are kept.
+ * Drops the series scraped through the main Service, if the sample also has series from the canary Service. After a
+ * selector switch, both Services select the canary's pods, so a ServiceMonitor scrapes each pod twice.
  */
-export const withoutDuplicateScrapes = ({ selectors, service, canaryService }: Target, sample: Sample): Sample =>
-  selectors !== undefined && listRequestSeries(sample).some((series) => isScrapedViaService(series, canaryService))
-    ? filterSampleSeries(sample, (series) => !isScrapedViaService(series, service))
-    : sample;
+export const withoutDuplicateScrapes = (target: Target, sample: Sample): Sample => {
+  if (!switchesSelector(target)) return sample;
+  if (!listRequestSeries(sample).some((series) => isScrapedViaService(series, target.canaryService))) return sample;
+  return filterSampleSeries(sample, (series) => !isScrapedViaService(series, target.service));
+};

@@ -13,13 +13,17 @@ const DEFAULT_CALIBRATION: Calibration = {
 export const getMetricCalibration = ({ calibrations }: PlannedAnalysis, name: string): Calibration =>
   (Object.hasOwn(calibrations, name) ? calibrations[name] : undefined) ?? DEFAULT_CALIBRATION;
 
-/** Returns the service's responses before the rollout. A short history shows their rate, but not how much it drifts. */
+/**
+ * Returns how many requests stable served in `durationMs` before the rollout, or null without a history. `dispersion`
+ * is their variance as a multiple of a Poisson count's. Without a measured value in `traffic`, it is taken to be 1.
+ */
 export const findRateInHistory = (
   analysis: PlannedAnalysis,
   name: string,
 ): NonNullable<Calibration['traffic']> | null => {
   const { traffic, history } = getMetricCalibration(analysis, name);
-  if (traffic !== undefined || history === null) return traffic ?? null;
+  if (traffic !== undefined) return traffic;
+  if (history === null) return null;
   const { durationMs, requestsPerSecond } = history;
   return { requests: (requestsPerSecond * durationMs) / 1_000, durationMs, dispersion: 1 };
 };

@@ -17,12 +17,19 @@ const MAX_SAVED_PODS = 200;
 const toPodKey = (version: VersionRole, pod: string | null): string => `${version}|${pod ?? ''}`.slice(0, 260);
 
 /** Returns a pod's counters at an earlier job's last direct scrape, until this job has read the pod. */
-const findEarlierJobCounters = (metric: MetricState, version: VersionRole, pod: string | null): RequestCounts | null =>
-  getPodFirstSeenTime(metric.cursors, version, pod) === null
-    ? (metric.directScrapeSums?.[toPodKey(version, pod)] ?? null)
-    : null;
+const findEarlierJobCounters = (
+  metric: MetricState,
+  version: VersionRole,
+  pod: string | null,
+): RequestCounts | null => {
+  const hasThisJobReadPod = getPodFirstSeenTime(metric.cursors, version, pod) !== null;
+  return hasThisJobReadPod ? null : (metric.directScrapeSums?.[toPodKey(version, pod)] ?? null);
+};
 
-/** Starts a series at zero if the earlier job scraped its pod before Prometheus had a point of it. */
+/**
+ * Adds a point of zero at `since` to each series that begins later, if an earlier job scraped its pod directly. The
+ * whole counter then becomes an increase, from which `withoutRequestsCountedAhead` removes the earlier job's part.
+ */
 export const withZeroStartOfSeriesCountedAhead = (
   metric: MetricState,
   sample: CounterSample,
@@ -39,7 +46,10 @@ export const withZeroStartOfSeriesCountedAhead = (
 const sumLatestValues = (series: readonly Series[]): number =>
   sumBy(series, ({ points }) => points.findLast(([, value]) => isValidCounterValue(value))?.[1] ?? 0);
 
-/** Returns the fraction of each scrape's increase that remains once the first `overlap` requests are removed. */
+/**
+ * Returns by scrape time the fraction of each increase that remains once the first `overlap` requests are removed.
+ * Increases of 10, 10 and 10 with an overlap of 15 give 0 and 0.5. A scrape that loses nothing has no entry.
+ */
 const listRemainingFractions = (increments: readonly Increment[], overlap: number): ReadonlyMap<Ms, number> => {
   const fractions = new Map<Ms, number>();
   let rest = overlap;
@@ -71,8 +81,30 @@ const groupCountersByPod = <Item extends Series | Increment>({ requests, failure
 });
 
 /**
- * Removes the requests that an earlier job has counted, and records how far this job is ahead. Pods are compared by
- * the sums of their counters, because a direct scrape and Prometheus label the same series differently.
+ * Finds the part of one pod's increase in this poll that an earlier job has counted, which is the overlap. If that job
+ * counted up to 120 and this poll reads from 100 to 115, all 15 are removed, and an overlap of 5 remains.
+ *
+ * `earlierValue` is known only in this job's first poll of the pod. Later polls get the remainder as `carriedOverlap`.
+ */
+const measureOverlap = (
+  series: readonly Series[],
+  increments: readonly Increment[],
+  { earlierValue, carriedOverlap }: { readonly earlierValue: number | undefined; readonly carriedOverlap: number },
+) => {
+  const increase = sumIncrements(increments);
+  const latestValue = sumLatestValues(series);
+  const startValue = latestValue - increase;
+  const overlap = earlierValue === undefined ? carriedOverlap : earlierValue - startValue;
+  const remainingOverlap = Math.max(0, overlap - increase);
+  const fractions = listRemainingFractions(increments, overlap);
+  return { fractions, remainingOverlap, countedValue: latestValue + remainingOverlap };
+};
+
+/**
+ * Returns a poll's increments without the requests that an earlier job has counted. For the next job,
+ * `directScrapeSums` holds the values up to which each pod has been counted, if they are ahead of Prometheus.
+ *
+ * Pods are compared by the sums of their counters, because a direct scrape and Prometheus label a series differently.
  */
 export const withoutRequestsCountedAhead = (
   metric: MetricState,
@@ -91,18 +123,16 @@ export const withoutRequestsCountedAhead = (
     const countedValues = { requests: 0, failures: 0 };
     let isAhead = sample.hasDirectScrape === true;
     for (const role of ['requests', 'failures'] as const) {
-      const increments = incrementsByPod[role].get(pod) ?? [];
-      const increase = sumIncrements(increments);
-      const latestValue = sumLatestValues(seriesByPod[role].get(pod) ?? []);
-      const startValue = latestValue - increase;
-      // The overlap is how far the earlier job had counted beyond this poll's start. It may take several polls to pass.
       const key = `overlap|${role}|${podKey}`;
-      const overlap = earlierCounters === null ? (cursors[key]?.[1] ?? 0) : earlierCounters[role] - startValue;
-      const remainingOverlap = Math.max(0, overlap - increase);
-      fractions[role].set(pod, listRemainingFractions(increments, overlap));
-      countedValues[role] = latestValue + remainingOverlap;
-      isAhead ||= remainingOverlap > 0;
-      if (remainingOverlap > 0) cursors[key] = [0, remainingOverlap];
+      const carriedOverlap = cursors[key]?.[1] ?? 0;
+      const overlap = measureOverlap(seriesByPod[role].get(pod) ?? [], incrementsByPod[role].get(pod) ?? [], {
+        earlierValue: earlierCounters?.[role],
+        carriedOverlap,
+      });
+      fractions[role].set(pod, overlap.fractions);
+      countedValues[role] = overlap.countedValue;
+      isAhead ||= overlap.remainingOverlap > 0;
+      if (overlap.remainingOverlap > 0) cursors[key] = [0, overlap.remainingOverlap];
       else delete cursors[key];
     }
     // Deleting the pod first moves it to the end, so that the pods that were read last are saved.

@@ -7,7 +7,7 @@ import type { Signals } from '../../../base/model/signals.ts';
 import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { addRequestCounts } from '../statistics/evidence.ts';
-import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
+import { MAX_SCRAPE_GAP_INTERVALS, MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
 import {
   type PollIncrements,
   withoutRequestsCountedAhead,
@@ -29,8 +29,7 @@ import {
   resumeRestartedCounters,
 } from './increments.ts';
 import { groupByPod } from './intervals.ts';
-import type { NewSeriesOptions } from './new-series.ts';
-import { getLastPointTime } from './new-series.ts';
+import { getLastPointTime, type NewSeriesOptions } from './new-series.ts';
 import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
 import {
   type CounterSample,
@@ -60,7 +59,7 @@ export interface PollCounts {
    */
   readonly stepCounts: UserCounts;
   readonly totals: UserCounts;
-  /** The requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
+  /** The requests that were subtracted as scrapes or probes, without proof that the app counts those. */
   readonly assumedScrapes: number;
   readonly scrapedPodCount: number;
   /** The time up to which every current pod has been scraped. Null if there are no pods. */
@@ -69,7 +68,6 @@ export interface PollCounts {
   readonly counterGap: CountingGap;
   /** True if a new series began with requests, which `readings` then lack. */
   readonly hasUnreadFirstValues?: boolean;
-
   /** The pods whose counters decreased although they did not restart. */
   readonly podsWithCounterDrop: readonly string[];
 }
@@ -130,23 +128,24 @@ export const countVersionRequests = (
   const series = groupSeriesByRole(sample);
   const decreasesByPod = classifyCounterDecreases(metric, series, options);
   const { firstValues, ...extracted } = extractIncrementsByRole(metric.cursors, series, decreasesByPod, options);
-  const uncounted = withoutRequestsCountedAhead(metric, sample, extracted);
+  const newCounts = withoutRequestsCountedAhead(metric, sample, extracted);
 
+  // The increments become one reading for each target and scrape, without generated load and probes.
   const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
-  const merged = mergeIncrementsByScrape(uncounted.increments, { isHistogram, latencyBounds, signals, listedRoutes });
+  const merged = mergeIncrementsByScrape(newCounts.increments, { isHistogram, latencyBounds, signals, listedRoutes });
   const load = { version, signals, isHistogram, generatedRequests: generatedRequests ?? [], series: series.requests };
-  const noLoad = withoutGeneratedLoad(merged.readings, uncounted.cursors, load);
+  const noLoad = withoutGeneratedLoad(merged.readings, newCounts.cursors, load);
   const { readings, cursors, assumedScrapes } = withoutProbeRequests(noLoad.readings, noLoad.cursors, options);
 
-  // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
-  // left out if they may come from the `load` input's generated requests.
-  let totals = sumUserCounts(readings);
-  if (signals === undefined && generatedRequests === undefined) totals = addRequestCounts(totals, firstValues);
+  // The requests before a pod's first scrape belong to the totals, because this rollout created the pod. A preset's are
+  // already in `readings`, unless they may be test traffic. With `load`, they may be generated requests.
+  const areFirstValuesUsers = signals === undefined && generatedRequests === undefined;
+  const totals = areFirstValuesUsers ? addRequestCounts(sumUserCounts(readings), firstValues) : sumUserCounts(readings);
   const scrapeTimes = listLatestScrapeTimes(series.requests, options.scrapeMs);
   const gapOptions = { keyPrefix: `requests|${version}`, decreasesByPod };
   return {
     cursors,
-    directScrapeSums: uncounted.directScrapeSums,
+    directScrapeSums: newCounts.directScrapeSums,
     suspectedResets: trackPendingDecreases(metric.suspectedResets, decreasesByPod, options),
     restartFingerprints: recordContainerInstanceAfterReset(metric, decreasesByPod, options),
     readings,
@@ -163,7 +162,7 @@ export const countVersionRequests = (
   };
 };
 
-/** Extracts the increments of all of a version's series. `firstValues` sums the values that new series began with. */
+/** Extracts a version's increments. `firstValues` sums what new series began with, if the increments lack it. */
 const extractIncrementsByRole = (
   before: Cursors,
   series: ListsByRole<Series>,
@@ -191,7 +190,7 @@ const listPodsWithDecrease = (decreases: CounterDecreasesByPod, kind: CounterDec
 
 /**
  * Sums the requests and failures of several scrape intervals. For a latency metric, `stream` is the index of the
- * histogram bound.
+ * histogram bound. A reading without a failure count for that stream adds no requests either.
  */
 export const sumScrapedCounts = (
   readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
@@ -201,6 +200,7 @@ export const sumScrapedCounts = (
   failures: sumBy(readings, ({ failures }) => failures[stream] ?? 0),
 });
 
+/** Sums the readings like `sumScrapedCounts`, and separately the requests that were subtracted as assumed probes. */
 export const sumUserCounts = (readings: readonly ScrapeReading[], stream = 0): UserCounts => {
   const counts = sumScrapedCounts(readings, stream);
   const probes = readings.flatMap(({ assumedProbes }) => assumedProbes ?? []);
@@ -228,12 +228,12 @@ const classifyCounterDecreases = (
 };
 
 /**
- * A router deletes all counters of a version together, and each returns with its next request. So either the counter
- * that dropped has missed a scrape, or it has dropped far and no larger one is left. Prometheus replicas that disagree
- * cause neither.
+ * True if one target's drops look as if the router had deleted the version's counters. It deletes all of them together,
+ * and each returns with its next request. So either a counter that dropped has missed a scrape, or the drop is large
+ * and no current counter exceeds the largest that dropped. Prometheus replicas that disagree cause neither.
  */
 const isResetByRouter = (series: readonly Series[], drops: readonly CounterDrop[], scrapeMs: Ms): boolean => {
-  const hasMissedScrape = drops.some(({ gapMs }) => gapMs > 1.5 * scrapeMs);
+  const hasMissedScrape = drops.some(({ gapMs }) => gapMs > MAX_SCRAPE_GAP_INTERVALS * scrapeMs);
   if (hasMissedScrape) return true;
   const largestDropped = maxBy(drops, ({ valueBefore }) => valueBefore);
   const lastScrapeAt = getLastPointTime(series);
@@ -253,7 +253,10 @@ const listLatestScrapeTimes = (series: readonly Series[], scrapeMs: Ms): readonl
   return times.filter((at) => at >= oldest);
 };
 
-/** A scrape is not analysed during `ignore-first`, nor if it may include requests to stable's old version. */
+/**
+ * False for a scrape that ends within `ignore-first` of its pod's first one, or that may include requests to stable's
+ * old version. A pod that appeared after stable's update began has only run the new version.
+ */
 const shouldAnalyseScrape = ({ pod, from, to }: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean => {
   const { version, ignoreFirstMs, stableUpdate } = options;
   const firstSeenAt = getPodFirstSeenTime(cursors, version, pod) ?? 0;
@@ -264,8 +267,8 @@ const shouldAnalyseScrape = ({ pod, from, to }: ScrapeReading, cursors: Cursors,
 };
 
 /**
- * Counts the canary pods that were scraped more than once. The number of ready pods would be too high, because a new
- * pod is ready before its metrics can show a failure.
+ * Counts the canary pods that were first seen before the canary's newest scrape, and so have probably been scraped
+ * twice. The number of ready pods would be too high, because a new pod is ready before its metrics can show a failure.
  */
 export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
   const requestCursors = Object.entries(cursors).filter(([key]) => key.startsWith('requests|canary|'));
@@ -274,15 +277,16 @@ export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
 };
 
 /**
- * A restarted counter is assumed to drop below half of its previous value. A smaller drop indicates a lagging metrics
- * provider.
+ * True if the counters together fell below half of their previous values, as restarted counters are assumed to. A
+ * smaller drop indicates a lagging metrics provider.
  */
 const hasDroppedByHalf = (drops: readonly CounterDrop[]): boolean =>
   2 * sumBy(drops, ({ valueAfter }) => valueAfter) < sumBy(drops, ({ valueBefore }) => valueBefore);
 
 /**
- * Decides whether a restart explains why a pod's counters decreased. A restart can only be confirmed by a pod status
- * that was read after the decrease was first noticed, so the cause is pending until then.
+ * Returns why a pod's counters decreased. The cause is `pending` until the pod's status has been read after the
+ * decrease was first noticed, because only such a status can confirm a restart. A new container with far lower counters
+ * is a `reset-to-zero`. Otherwise, counters that stay low show a `process-restart` inside the container.
  */
 const explainDecreaseByPodStatus = (
   { suspectedResets, restartFingerprints }: MetricState,
@@ -292,9 +296,9 @@ const explainDecreaseByPodStatus = (
 ): CounterDecrease => {
   const noticedAt = findNoticeTime(suspectedResets, version, pod);
   if (noticedAt === undefined || podStatus?.restartFingerprints == null || podStatusAt <= noticedAt) return 'pending';
-  const running = findContainerInstance(podStatus, pod);
-  const counted = restartFingerprints[buildVersionPodKey(version, pod)];
-  const hasContainerRestarted = running !== undefined && counted !== undefined && running !== counted;
+  const current = findContainerInstance(podStatus, pod);
+  const recorded = restartFingerprints[buildVersionPodKey(version, pod)];
+  const hasContainerRestarted = current !== undefined && recorded !== undefined && current !== recorded;
   if (hasContainerRestarted && hasDroppedByHalf(drops)) return 'reset-to-zero';
   return drops.some(({ hasSustainedDrop }) => hasSustainedDrop) ? 'process-restart' : 'unexplained';
 };
@@ -302,12 +306,13 @@ const explainDecreaseByPodStatus = (
 const findNoticeTime = (resets: readonly SuspectedCounterReset[], version: VersionRole, pod: string): Ms | undefined =>
   resets.find((reset) => reset.version === version && reset.pod === pod)?.since;
 
+/** Returns the pod's fingerprint, which changes whenever one of its containers restarts. */
 const findContainerInstance = (status: VersionStatus | null, pod: string): string | undefined =>
   Object.hasOwn(status?.restartFingerprints ?? {}, pod) ? status?.restartFingerprints?.[pod] : undefined;
 
 const buildVersionPodKey = (version: VersionRole, pod: string): string => `${version}|${pod}`;
 
-/** Lists the decreases that wait for a newer pod status, each with the time at which it was first noticed. */
+/** Lists both versions' decreases that wait for a newer pod status, with the time at which each was first noticed. */
 const trackPendingDecreases = (
   before: readonly SuspectedCounterReset[],
   decreases: CounterDecreasesByPod,
@@ -349,7 +354,8 @@ export const recordContainers = (
   version: VersionRole,
   restartFingerprints: VersionStatus['restartFingerprints'],
 ): MetricState => {
-  if (restartFingerprints === null || metric.streams.length === 0) return metric;
+  const countsRequests = metric.streams.length > 0;
+  if (restartFingerprints === null || !countsRequests) return metric;
   const instances = { ...metric.restartFingerprints };
   for (const [pod, instance] of Object.entries(restartFingerprints)) {
     const key = buildVersionPodKey(version, pod);

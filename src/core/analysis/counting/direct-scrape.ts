@@ -12,8 +12,16 @@ export const DIRECT_SCRAPE_INTERVAL_MS: Ms = 1_000;
  */
 const FAST_SCRAPE_INTERVAL_MS: Ms = 250;
 
-const isCanaryLikelyFailing = ({ step: { canary, stable } }: MetricState): boolean =>
-  canary.failures > canary.requests * Math.max(0.05, (5 * stable.failures) / Math.max(1, stable.requests));
+/** These limits only choose how often the pods are scraped, so they need no statistical test. */
+const LIKELY_FAILING = { minFailureRatio: 0.05, timesStable: 5 } as const;
+/** A scrape that arrives up to 5% early still counts as a whole interval. */
+const EARLY_SCRAPE_MARGIN = 1.05;
+
+/** True if the canary's share of bad requests in this step is high, and also several times stable's. */
+const isCanaryLikelyFailing = ({ step: { canary, stable } }: MetricState): boolean => {
+  const multipleOfStableRatio = (LIKELY_FAILING.timesStable * stable.failures) / Math.max(1, stable.requests);
+  return canary.failures > canary.requests * Math.max(LIKELY_FAILING.minFailureRatio, multipleOfStableRatio);
+};
 
 /** Returns one direct scrape interval for all metrics, so that they can share each scrape. */
 export const getDirectScrapeInterval = ({ phase, analysis }: Rollout, isWeightNew: boolean): Ms =>
@@ -22,16 +30,19 @@ export const getDirectScrapeInterval = ({ phase, analysis }: Rollout, isWeightNe
     : DIRECT_SCRAPE_INTERVAL_MS;
 
 /**
- * Counts the scrapes of each pod. If the action scrapes the pods directly, each scrape counts only as its fraction of
- * the metrics provider's interval, `scrapeMs`. Otherwise a version would look drained after one quiet second.
+ * Returns the number of scrapes of each pod. `providerMs` is null unless the action scrapes the pods directly.
+ *
+ * A direct scrape counts only as its fraction of the provider's interval, so 15 scrapes of 1s make about one of 15s.
+ * Otherwise a version would look drained after one quiet second.
  */
-export const countScrapesPerPod = (readings: readonly ScrapeReading[], scrapeMs: Ms | null): readonly number[] => {
+export const countScrapesPerPod = (readings: readonly ScrapeReading[], providerMs: Ms | null): readonly number[] => {
+  const toScrapeCount = (ms: Ms): number =>
+    providerMs === null ? 1 : Math.min(1, (EARLY_SCRAPE_MARGIN * ms) / providerMs);
   const counts: number[] = [];
   for (const podReadings of Map.groupBy(readings, ({ pod }) => pod ?? '').values()) {
     const scrapes = [...Map.groupBy(podReadings, ({ to }) => to).values()];
     const durations = scrapes.map((scrape) => Math.min(...scrape.map(({ from, to }) => to - from)));
-    // The 5% margin allows for scrapes that arrive slightly early.
-    counts.push(sumBy(durations, (ms) => (scrapeMs === null ? 1 : Math.min(1, (1.05 * ms) / scrapeMs))));
+    counts.push(sumBy(durations, toScrapeCount));
   }
   return counts;
 };

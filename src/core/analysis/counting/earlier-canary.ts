@@ -7,6 +7,7 @@ import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { MAX_SCRAPE_GAP_INTERVALS } from './alignment.ts';
 import type { Cursors } from './increments.ts';
 import type { SampleLookup } from './metric-state.ts';
 import {
@@ -18,9 +19,6 @@ import {
   withAppPodNames,
 } from './new-series.ts';
 import { groupSeriesByRole, parseBucketId, SERIES_ROLES } from './scrape-counts.ts';
-
-/** A series without a point for this many scrape intervals has missed a scrape. */
-const MAX_SCRAPE_GAP_INTERVALS = 1.5;
 
 interface ScrapeContext {
   readonly version: VersionRole;
@@ -43,6 +41,7 @@ export const excludeEarlierCanarySamples = (
   answers: SampleLookup,
 ): { readonly metric: MetricState; readonly answers: SampleLookup } => {
   const firstStepAt = record.steps[0]?.startedAt ?? traffic.firstTrafficAt;
+  // Neither a query's value nor the time buckets of a provider such as CloudWatch are raw counters.
   if (spec.kind === 'measured' || spec.provider !== undefined || firstStepAt === null) return { metric, answers };
 
   const samples = [answers('canary'), answers('stable')].flatMap((sample) =>
@@ -77,7 +76,10 @@ const listCounterSeries = (sample: Sample): readonly Series[] => {
   return sample.kind === 'buckets' ? sample.buckets : [];
 };
 
-/** Returns the time of a series' last point from before this rollout, if the router has deleted the series since. */
+/**
+ * Returns the time of a series' last point from before this rollout if the router has deleted the series since, and
+ * otherwise null. A deleted series has stopped, has fallen, or was absent from a scrape of its target.
+ */
 const findDeletedSeriesEnd = ({ pod, points }: Series, newestScrapeAt: Ms, context: ScrapeContext): Ms | null => {
   const { version, firstStepAt, scrapeMs, requestSeries } = context;
   const maxGapMs = MAX_SCRAPE_GAP_INTERVALS * scrapeMs;
@@ -88,12 +90,13 @@ const findDeletedSeriesEnd = ({ pod, points }: Series, newestScrapeAt: Ms, conte
   const repeatedPoint = points.find(([at, value]) => at > firstStepAt && at - oldAt <= maxGapMs && value === oldValue);
   const [endAt] = repeatedPoint ?? oldPoint;
   const nextPoint = points.find(([at]) => at > endAt);
-  if (nextPoint === undefined) return newestScrapeAt - endAt > maxGapMs ? endAt : null;
+  const hasMissedScrapeBy = (at: Ms): boolean => at - endAt > maxGapMs;
+  if (nextPoint === undefined) return hasMissedScrapeBy(newestScrapeAt) ? endAt : null;
 
   const [nextAt, nextValue] = nextPoint;
   const hasFallen = nextValue < oldValue;
   const wasAbsent =
-    nextAt - endAt > maxGapMs && wasPodScrapedBetween(requestSeries, pod, endAt + scrapeMs / 2, nextAt - scrapeMs / 2);
+    hasMissedScrapeBy(nextAt) && wasPodScrapedBetween(requestSeries, pod, endAt + scrapeMs / 2, nextAt - scrapeMs / 2);
   // With a Traefik IngressRoute, stable's series get another name while a canary exists, so they can be deleted too.
   // Stable needs stronger proof of a deletion than the canary, because its counters can be days old. Counting one of
   // them from 0 by mistake would distort the comparison.

@@ -6,8 +6,13 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
 
+/** Both versions' requests in one step. `weight` is the share of all requests, from 0 to 1, that the canary is due. */
 export type WeightedStepTraffic = StepTraffic & { readonly weight: number };
 
+/**
+ * Adds each step's weight to its counts. `routedShare` is the share of the service's requests that follow the route. If
+ * half of them bypass it, a step at 10% gets the weight 0.05.
+ */
 export const attachStepWeights = (
   traffic: TrafficCounts | undefined,
   plan: Pick<Plan, 'steps'>,
@@ -18,6 +23,7 @@ export const attachStepWeights = (
     weight: ((plan.steps[step.step]?.weight ?? 0) / ALL_TRAFFIC) * routedShare,
   }));
 
+/** Returns the requests that the canary is due. At the weight 0.2, stable's 80 give 20. A weight is always below 1. */
 export const estimateCanaryRequests = ({ stable, weight }: WeightedStepTraffic): number =>
   (stable * weight) / (1 - weight);
 
@@ -30,7 +36,7 @@ export const countExpectedRequests = (
   return { answered: sumBy(steps, ({ canary }) => canary), due: sumBy(steps, estimateCanaryRequests) };
 };
 
-/** Lists the steps that a job watched throughout. A period without a job may leave some of a step's requests uncounted. */
+/** Lists the steps that a job watched throughout. A period without a job may leave some requests uncounted. */
 export const listWatchedWindows = (
   { plan, record, analysis }: Rollout,
   traffic: TrafficCounts | undefined,

@@ -6,8 +6,9 @@ import type { Ms } from '../../../base/util/units.ts';
 import { listSeenPods } from './increments.ts';
 
 /**
- * Returns the time of each canary target's last recent scrape, by pod. Pods with large responses are scraped in turn,
- * and so less often than planned. The time is later by that delay, so that such a pod does not look overdue.
+ * Returns for each canary target the time from which its next scrape is awaited. That is its last scrape, plus the time
+ * by which that scrape exceeded the planned interval. Pods with large responses are scraped in turn, and must not look
+ * overdue. If 1s is planned and a pod was scraped at 10s and 14s, its time is 17s.
  */
 export const listLastCanaryScrapes = ({ plan }: Rollout, { recentScrapes }: MetricState): Map<string | null, Ms> => {
   const scrapesByPod = Map.groupBy(recentScrapes?.readings.canary ?? [], ({ pod }) => pod);
@@ -23,21 +24,23 @@ export const listLastCanaryScrapes = ({ plan }: Rollout, { recentScrapes }: Metr
 export const getNewestScrapeTime = ({ recentScrapes }: MetricState): Ms =>
   Math.max(recentScrapes?.readings.canary.at(-1)?.to ?? 0, recentScrapes?.readings.stable.at(-1)?.to ?? 0);
 
+/** Returns when the oldest remembered scrape began, or Infinity if all were cleared, as a recheck may do. */
+const getOldestScrapeTime = ({ recentScrapes }: MetricState): Ms =>
+  Math.min(recentScrapes?.readings.canary[0]?.from ?? Infinity, recentScrapes?.readings.stable[0]?.from ?? Infinity);
+
 /**
- * Counts the canary pods that were scraped once, but not in the last `periodMs` in which other pods were. Pods that
- * have been deleted do not count.
+ * Counts the canary pods that were scraped once, but not in the `periodMs` before the newest scrape of either version.
+ * Pods that have been deleted do not count.
  */
 export const countUnscrapedCanaryPods = (rollout: Rollout, metric: MetricState, periodMs: Ms): number => {
   const { plan, observation } = rollout;
   const periodStart = getNewestScrapeTime(metric) - periodMs;
   const lastScrapes = listLastCanaryScrapes(rollout, metric);
-  // Older scrapes have been forgotten, and a recheck may have cleared all of them.
-  const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
-  const rememberedSince = Math.min(canary[0]?.from ?? Infinity, stable[0]?.from ?? Infinity);
   const podPrefix = `${plan.target.canaryDeployment}-`;
   const seenPods = listSeenPods(metric.cursors, 'canary').filter(({ name }) => name.startsWith(podPrefix));
   const unscrapedPods = seenPods.filter(({ name, firstSeenAt }) => {
-    const scrapesExpectedSince = Math.max(rememberedSince, firstSeenAt + plan.analysis.ignoreFirstMs);
+    // Older scrapes are forgotten, and those during `ignore-first` are never kept, so their absence shows nothing.
+    const scrapesExpectedSince = Math.max(getOldestScrapeTime(metric), firstSeenAt + plan.analysis.ignoreFirstMs);
     return (lastScrapes.get(name) ?? scrapesExpectedSince) < periodStart;
   });
 
@@ -48,6 +51,8 @@ export const countUnscrapedCanaryPods = (rollout: Rollout, metric: MetricState, 
   return Math.max(0, unscrapedPods.length - deletedPodCount);
 };
 
-/** Returns how long a pod's scrapes must fail to be more than a hiccup. Recent scrapes are kept for longer than this. */
+/** A pod's scrapes must fail for both of these to be more than a hiccup. Recent scrapes are kept for longer. */
+const LASTING_SCRAPE_FAILURE = { ms: 30_000, scrapes: 3 } as const;
+
 export const getLastingScrapeFailureMs = ({ plan }: Rollout): Ms =>
-  Math.max(30_000, 3 * plan.timings.counterIntervalMs);
+  Math.max(LASTING_SCRAPE_FAILURE.ms, LASTING_SCRAPE_FAILURE.scrapes * plan.timings.counterIntervalMs);

@@ -8,25 +8,33 @@ import { getStageProperties } from '../../../base/model/stages.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { listRequestSeries } from './new-series.ts';
 
+/** Returns the time up to which the earlier jobs have counted a version's requests. */
+const findGapStart = ({ record, effects }: Rollout, metric: MetricState, version: VersionRole): Ms => {
+  // A gap that the last job could not close continues.
+  const countedUntil = metric.uncountedSince?.[version] ?? metric.sampledAt;
+  if (countedUntil !== null) return countedUntil;
+  // `sampledAt` stays null while the other version has no data, but this version is counted all the same.
+  const wasVersionCounted = metric.total[version].requests > 0;
+  if (wasVersionCounted) return effects.savedAt;
+  return record.steps.at(-1)?.startedAt ?? effects.savedAt;
+};
+
 /** Marks the time since a saved metric's last sample as uncounted, unless the canary had no users in it. */
 export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
-  const { traffic, stage, record, promotion, effects } = saved;
+  const { traffic, stage, promotion } = saved;
   const countsRequests = metric.streams.length > 0;
   const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metricsMode !== 'off';
   const mayHaveHadUsers = mayBeDraining || doesCanaryServeUsers(saved, traffic.desired);
   if (!countsRequests || !mayHaveHadUsers) return metric;
-  const findGapStart = (version: VersionRole): Ms => {
-    const countedUntil = metric.uncountedSince?.[version] ?? metric.sampledAt;
-    if (countedUntil !== null) return countedUntil;
-    if (metric.total[version].requests > 0) return effects.savedAt;
-    return record.steps.at(-1)?.startedAt ?? effects.savedAt;
-  };
   // Once the promotion has begun, the pods that served stable's requests are gone.
-  const stable = promotion.committedAt === null ? findGapStart('stable') : null;
-  return { ...metric, uncountedSince: { canary: findGapStart('canary'), stable } };
+  const stable = promotion.committedAt === null ? findGapStart(saved, metric, 'stable') : null;
+  return { ...metric, uncountedSince: { canary: findGapStart(saved, metric, 'canary'), stable } };
 };
 
-/** Marks a version's gap as counted. It is lost instead if the samples do not reach back to its start. */
+/**
+ * Ends a version's gap, after a poll has counted it. If no sample reaches back to the gap's start, the metric is marked
+ * as lacking those requests. With `no-users`, the version had none to count.
+ */
 export const closeUncountedGap = (
   metric: MetricState,
   version: VersionRole,

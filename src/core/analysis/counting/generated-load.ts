@@ -30,12 +30,15 @@ interface GeneratedLoadOptions {
 const CLOCK_SKEW_MS: Ms = 500;
 /** This many generated requests are enough to show whether a counter includes them. */
 const MIN_REQUESTS_TO_DETECT_COUNTING = 10;
+/** A counter includes all generated requests or none, so the limit lies halfway. */
+const MIN_COUNTED_SHARE = 1 / 2;
 const LOAD_COUNTED_KEY = 'load|counted';
 const LOAD_NOT_COUNTED_KEY = 'load|not-counted';
 
 /**
- * Detects whether the metric counts the requests that `load` generates, because a selector or the app may exclude their
- * paths. If they are excluded, a new canary pod's counters stay below the number of requests sent to it.
+ * Records in `memory` whether the metric counts the requests that `load` generates, because a selector or the app may
+ * exclude their paths. The first canary pod that has been sent enough of them decides. It is new, so its counters can
+ * be compared with the number of requests sent to it.
  */
 const detectWhetherLoadIsCounted = (
   memory: PollMemory,
@@ -45,10 +48,11 @@ const detectWhetherLoadIsCounted = (
   for (const [pod, podSeries] of Map.groupBy(series, (each) => each.pod)) {
     const sentBy = getLastPointTime(podSeries) - CLOCK_SKEW_MS;
     const lastSent = generatedRequests.findLast((request) => request.pod === pod && request.at <= sentBy);
+    // Each pod's generated requests are numbered from 1.
     const sent = lastSent?.sequenceNumber ?? 0;
     if (sent < MIN_REQUESTS_TO_DETECT_COUNTING) continue;
     const counted = sumBy(podSeries, ({ points }) => points.at(-1)?.[1] ?? 0);
-    memory.remember(counted > sent / 2 ? LOAD_COUNTED_KEY : LOAD_NOT_COUNTED_KEY);
+    memory.remember(counted > MIN_COUNTED_SHARE * sent ? LOAD_COUNTED_KEY : LOAD_NOT_COUNTED_KEY);
     return;
   }
 };
@@ -70,7 +74,10 @@ const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly st
   return matchingRoutes.length > 0 ? matchingRoutes : routes;
 };
 
-/** Subtracts up to `maxRequests` requests with this status from one route of an error metric. */
+/**
+ * Subtracts up to `maxRequests` requests with this status from one route of an error metric, but no more than the route
+ * has. A 503 is looked for under `503`, and then under `5xx`.
+ */
 const subtractFromCounters = (
   reading: ScrapeReading,
   maxRequests: number,
@@ -113,12 +120,34 @@ const subtractFromHistogram = (reading: ScrapeReading, maxRequests: number, rout
   return { ...reading, requests, failures, counts };
 };
 
-/** Subtracts the generated requests that a pod got during one scrape interval, separately for each path and status. */
+/** Subtracts up to `count` requests from the routes that may have counted them. `remaining` were not found there. */
+const subtractFromRoutes = (
+  reading: ScrapeReading,
+  count: number,
+  { path, status }: Pick<GeneratedRequest, 'path' | 'status'>,
+  isHistogram: boolean,
+): { readonly rest: ScrapeReading; readonly remaining: number } => {
+  let rest = reading;
+  let remaining = count;
+  for (const route of listRoutesForPath(reading, path)) {
+    const requestsBefore = rest.requests;
+    if (isHistogram) rest = subtractFromHistogram(rest, remaining, route);
+    else rest = subtractFromCounters(rest, remaining, route, status);
+    remaining -= requestsBefore - rest.requests;
+  }
+  return { rest, remaining };
+};
+
+/**
+ * Subtracts the generated requests that a pod got during one scrape interval. For each path and status, `memory` holds
+ * the time of the last request that was handled, and a backlog of requests that the next scrape may still show.
+ */
 const subtractGeneratedLoadFromScrape = (
   reading: ScrapeReading,
   memory: PollMemory,
   { version, generatedRequests, isHistogram, signals }: GeneratedLoadOptions,
 ): ScrapeReading => {
+  // A reading already lacks the probe routes if a label identifies them.
   const areProbeRoutesDropped = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
   const podRequests = generatedRequests.filter(
     ({ pod, path }) => pod === reading.pod && !(areProbeRoutesDropped && isProbeRoute(path)),
@@ -131,16 +160,12 @@ const subtractGeneratedLoadFromScrape = (
     const since = Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS);
     const newRequests = sent.filter(({ at }) => at > since && at <= reading.to + CLOCK_SKEW_MS);
     const backlog = memory.getAmount(key) ?? 0;
-    let remaining = backlog + newRequests.length;
-    for (const route of listRoutesForPath(rest, path)) {
-      const requestsBefore = rest.requests;
-      if (isHistogram) rest = subtractFromHistogram(rest, remaining, route);
-      else rest = subtractFromCounters(rest, remaining, route, status);
-      remaining -= requestsBefore - rest.requests;
-    }
+    const subtracted = subtractFromRoutes(rest, backlog + newRequests.length, { path, status }, isHistogram);
+    rest = subtracted.rest;
     // Requests that were sent close to the scrape time may only appear in the next scrape.
     const possiblyLate = sent.filter(({ at }) => Math.abs(at - reading.to) <= 2 * CLOCK_SKEW_MS).length;
-    memory.remember(key, { at: newRequests.at(-1)?.at ?? subtractedUntil, amount: Math.min(remaining, possiblyLate) });
+    const nextBacklog = Math.min(subtracted.remaining, possiblyLate);
+    memory.remember(key, { at: newRequests.at(-1)?.at ?? subtractedUntil, amount: nextBacklog });
   }
   return rest;
 };

@@ -11,18 +11,23 @@ export interface Increment {
   readonly seriesId: string;
 }
 
-/**
- * The last processed point of each series, with its highest value so far. Extra keys record when each pod was first
- * seen, and since when a series has been below its highest value.
- */
-export type Cursors = Readonly<Record<string, readonly [at: Ms, value: number]>>;
+type Point = readonly [at: Ms, value: number];
 
 /**
- * The options for extracting counter increments. `keyPrefix` is a key prefix that separates the versions and their
- * request and failure counters. `podKeyPrefix` is the prefix of one version's pod records.
+ * How far this job has read the counters. Other modules add their own keys to these:
+ * - `ROLE|VERSION|SERIES`: the time of the series' last processed point, and the value up to which it has been counted.
+ * - `low|ROLE|VERSION|SERIES`: since when the series has been below that value.
+ * - `pod|VERSION|POD`: when the pod was first seen.
  */
+export type Cursors = Readonly<Record<string, Point>>;
+
+const getTime = (cursors: Cursors, key: string): Ms | undefined => cursors[key]?.[0];
+const getValue = (cursors: Cursors, key: string): number | undefined => cursors[key]?.[1];
+
 export interface IncrementOptions {
+  /** The `ROLE|VERSION` of the series' keys in the cursors, such as `requests|canary`. */
   readonly keyPrefix: string;
+  /** The prefix of the version's pods in the cursors, such as `pod|canary`. */
   readonly podKeyPrefix: string;
   /** A series that was not read before is counted from its last point before this time. */
   readonly countFrom: Ms;
@@ -63,7 +68,7 @@ export type CounterDecreasesByPod = ReadonlyMap<string, CounterDecrease>;
  * series that appears on a known pod, such as the series for its first HTTP 500, is counted from zero.
  *
  * If a pod's counters decreased, `decreasesByPod` holds the cause. After a container restart they are counted from
- * zero, and while the cause is unknown they are not counted. Otherwise only values above their previous maximum count.
+ * zero, and while the cause is `pending` they are not read. Otherwise only values above their previous maximum count.
  */
 export const extractCounterIncrements = (
   cursors: Cursors,
@@ -71,7 +76,7 @@ export const extractCounterIncrements = (
   options: IncrementOptions,
 ): { readonly increments: readonly Increment[]; readonly sumOfFirstValues: number; readonly cursors: Cursors } => {
   const { keyPrefix, podKeyPrefix, decreasesByPod, countFrom, scrapeMs } = options;
-  const next: Record<string, Point> = { ...cursors, ...recordNewPodsFirstSeen(cursors, allSeries, options) };
+  const next: Record<string, Point> = { ...cursors, ...findNewPodsFirstSeen(cursors, allSeries, options) };
   const increments: Increment[] = [];
   let sumOfFirstValues = 0;
   for (const series of allSeries) {
@@ -83,9 +88,10 @@ export const extractCounterIncrements = (
     const [first] = newPoints;
     if (first === undefined) continue;
 
-    const podFirstSeenAt = next[`${podKeyPrefix}|${pod ?? ''}`]?.[0];
+    const podFirstSeenAt = getTime(next, `${podKeyPrefix}|${pod ?? ''}`);
     const knownStart = next[key] ?? inferZeroStart(series, first, podFirstSeenAt, options);
-    if (knownStart === null && isSeriesNewInRollout(series, first, options)) sumOfFirstValues += first[1];
+    const [, firstValue] = first;
+    if (knownStart === null && isSeriesNewInRollout(series, first, options)) sumOfFirstValues += firstValue;
     const start = knownStart ?? first;
     const points = knownStart === null ? newPoints.slice(1) : newPoints;
 
@@ -93,7 +99,7 @@ export const extractCounterIncrements = (
     const progress =
       decrease === 'reset-to-zero'
         ? countIncreasesAcrossReset(start, points)
-        : countMonotonicIncreases(start, points, next[lowKey]?.[0] ?? null, scrapeMs);
+        : countMonotonicIncreases(start, points, getTime(next, lowKey) ?? null, scrapeMs);
     for (const increase of progress.increases) increments.push({ ...increase, pod, seriesId: id });
     next[key] = progress.cursor;
     if (progress.lowSince === null) delete next[lowKey];
@@ -101,8 +107,6 @@ export const extractCounterIncrements = (
   }
   return { increments, sumOfFirstValues, cursors: next };
 };
-
-type Point = readonly [at: Ms, value: number];
 
 interface SeriesProgress {
   readonly increases: readonly Pick<Increment, 'from' | 'to' | 'amount'>[];
@@ -116,14 +120,23 @@ const isBelowPreviousPoint = ([, value]: Point, index: number, points: readonly 
   value < (points[index - 1]?.[1] ?? 0);
 
 /**
- * If a counter stays below its previous maximum for this long, the cause is not a lagging Prometheus replica. Either a
- * process in the pod has restarted, or the series is a sum over pods and one of them has.
+ * If a counter stays below its previous maximum for longer than both of these, the cause is not a lagging Prometheus
+ * replica. Either a process in the pod has restarted, or the series is a sum over pods and one of them has.
  */
-const MAX_LAGGING_MS: Ms = 60_000;
+const MAX_LAG = { ms: 60_000, scrapes: 4 } as const;
+
+/** Returns for each point the lowest value from that point on. The values 5, 9, 7, 12 give 5, 7, 7, 12. */
+const listLastingValues = (points: Series['points']): readonly number[] => {
+  const values = points.map(([, value]) => value);
+  for (let index = points.length - 2; index >= 0; index -= 1)
+    values[index] = Math.min(values[index] ?? 0, values[index + 1] ?? 0);
+  return values;
+};
 
 /**
  * Counts only those increases of a counter that no later point takes back. Two Prometheus replicas with different
- * clocks can make one counter appear to rise and fall. The same rise would otherwise be counted repeatedly.
+ * clocks can make one counter appear to rise and fall. The same rise would otherwise be counted repeatedly. A counter
+ * that stays low for longer than `MAX_LAG` is counted on from its low value.
  */
 const countMonotonicIncreases = (
   start: Point,
@@ -131,11 +144,8 @@ const countMonotonicIncreases = (
   initialLowSince: Ms | null,
   scrapeMs: Ms,
 ): SeriesProgress => {
-  // The lasting value of a point is the lowest value from that point on.
-  const lastingValues = points.map(([, value]) => value);
-  for (let index = points.length - 2; index >= 0; index -= 1)
-    lastingValues[index] = Math.min(lastingValues[index] ?? 0, lastingValues[index + 1] ?? 0);
-
+  const lastingValues = listLastingValues(points);
+  const maxLagMs = Math.max(MAX_LAG.ms, MAX_LAG.scrapes * scrapeMs);
   const increases = [];
   let [lastAt, countedValue] = start;
   let lowSince = initialLowSince;
@@ -146,7 +156,7 @@ const countMonotonicIncreases = (
       countedValue = lastingValue;
     }
     lowSince = value < countedValue ? (lowSince ?? at) : null;
-    const hasRestarted = lowSince !== null && at - lowSince > Math.max(MAX_LAGGING_MS, 4 * scrapeMs);
+    const hasRestarted = lowSince !== null && at - lowSince > maxLagMs;
     if (hasRestarted) {
       countedValue = value;
       lowSince = null;
@@ -157,7 +167,8 @@ const countMonotonicIncreases = (
 };
 
 /**
- * For a counter that was reset to zero, counts the increases before the first drop and everything since the last drop.
+ * Counts the increases of a counter that was reset to zero. The values 10, 12, 3, 5 give 2, 3 and 2. The points between
+ * the first and the last drop are skipped, because a second Prometheus replica may still show the old values there.
  */
 const countIncreasesAcrossReset = (start: Point, points: Series['points']): SeriesProgress => {
   const allPoints = [start, ...points];
@@ -181,8 +192,8 @@ const countIncreasesAcrossReset = (start: Point, points: Series['points']): Seri
 export type CountingGap = 'none' | 'open' | 'lost';
 
 /**
- * Determines whether a counter decrease left requests uncounted, by comparing each series' position before and after a
- * poll.
+ * Returns whether a counter decrease left requests uncounted in a poll. They are `lost` if counting continued from a
+ * lower value without a reset to zero, because the requests between the restart and that value were skipped.
  */
 export const detectCountingGap = (
   before: Cursors,
@@ -195,7 +206,7 @@ export const detectCountingGap = (
     const key = `${keyPrefix}|${id}`;
     const decrease = decreasesByPod.get(pod ?? '');
     const isStillLow = after[`low|${key}`] !== undefined;
-    const continuesFromLowerValue = (after[key]?.[1] ?? 0) < (before[key]?.[1] ?? 0);
+    const continuesFromLowerValue = (getValue(after, key) ?? 0) < (getValue(before, key) ?? 0);
     if (decrease === 'pending' || isStillLow) gap = 'open';
     else if (continuesFromLowerValue && decrease !== 'reset-to-zero') return 'lost';
   }
@@ -270,8 +281,10 @@ export const resumeRestartedCounters = (
     if (decreasesByPod.get(pod ?? '') !== 'process-restart') continue;
     const key = `${keyPrefix}|${id}`;
     const restartPoint = findCounterRestartPoint(points, next[key]);
-    const countedValue = next[key]?.[1] ?? Number.POSITIVE_INFINITY;
-    if (restartPoint === null || restartPoint[1] >= countedValue) continue;
+    if (restartPoint === null) continue;
+    const [, restartValue] = restartPoint;
+    // Moving the cursor to a higher value would skip requests.
+    if (restartValue >= (getValue(next, key) ?? Number.POSITIVE_INFINITY)) continue;
     next[key] = restartPoint;
     delete next[`low|${key}`];
   }
@@ -280,7 +293,7 @@ export const resumeRestartedCounters = (
 
 /** Returns when any series of a pod was first seen, or null if none has been. */
 export const getPodFirstSeenTime = (cursors: Cursors, version: VersionRole, pod: string | null): Ms | null =>
-  cursors[`pod|${version}|${pod ?? ''}`]?.[0] ?? null;
+  getTime(cursors, `pod|${version}|${pod ?? ''}`) ?? null;
 
 /** Lists the pods from which this job has read a series of the version, including those that are gone. */
 export const listSeenPods = (cursors: Cursors, version: VersionRole): { name: string; firstSeenAt: Ms }[] => {
@@ -291,10 +304,10 @@ export const listSeenPods = (cursors: Cursors, version: VersionRole): { name: st
 };
 
 /**
- * Records when each new pod was first seen. All of its series are checked, because their order in a query result is
- * arbitrary.
+ * Returns a cursor entry for each pod that has none yet, with the time of its earliest point. All of its series are
+ * checked, because their order in a query result is arbitrary.
  */
-const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], options: IncrementOptions): Cursors => {
+const findNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], options: IncrementOptions): Cursors => {
   const firstSeenByPod: Record<string, Point> = {};
   for (const { id, pod, points } of series) {
     const podKey = `${options.podKeyPrefix}|${pod ?? ''}`;
@@ -302,7 +315,7 @@ const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], opt
     const [first] = listUnprocessedPoints(points, cursors[`${options.keyPrefix}|${id}`], options.countFrom);
     if (first === undefined) continue;
     const [seenAt] = inferZeroStartOfNewPod(first, options) ?? first;
-    const earliestAt = firstSeenByPod[podKey]?.[0] ?? seenAt;
+    const earliestAt = getTime(firstSeenByPod, podKey) ?? seenAt;
     firstSeenByPod[podKey] = [Math.min(earliestAt, seenAt), 0];
   }
   return firstSeenByPod;
@@ -312,14 +325,21 @@ const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], opt
  * Lists the points of a series that were not processed yet. A series that is read for the first time starts at its last
  * point before `countFrom`.
  */
-const listUnprocessedPoints = (points: Series['points'], cursor: Point | undefined, since: Ms): Series['points'] => {
+const listUnprocessedPoints = (
+  points: Series['points'],
+  cursor: Point | undefined,
+  countFrom: Ms,
+): Series['points'] => {
   const valid = points.filter(([, value]) => isValidCounterValue(value));
   if (cursor !== undefined) return valid.filter(([at]) => at > cursor[0]);
-  return [...valid.filter(([at]) => at <= since).slice(-1), ...valid.filter(([at]) => at > since)];
+  return [...valid.filter(([at]) => at <= countFrom).slice(-1), ...valid.filter(([at]) => at > countFrom)];
 };
 
 const isSeriesNewInRollout = (series: Series, [at]: Point, options: IncrementOptions): boolean =>
   at > options.countFrom && options.isNew?.(series) === true;
+
+/** A pod's series may first appear this many scrape intervals apart, because its targets are not scraped together. */
+const MAX_FIRST_SCRAPE_INTERVALS_APART = 1.5;
 
 /** Returns the point at which a series that is read for the first time was zero, or null if that is unknown. */
 const inferZeroStart = (
@@ -331,15 +351,17 @@ const inferZeroStart = (
   const { firstValueSince, scrapeMs } = options;
   const [firstAt] = first;
   if (firstValueSince !== undefined && isSeriesNewInRollout(series, first, options)) {
+    // The series did not exist one scrape before its first point.
     const startedAt = Math.max(firstValueSince, firstAt - scrapeMs);
     return [Math.min(firstAt, startedAt), 0];
   }
-  // A series that appears on a pod that was already being scraped began at zero. It must appear more than 1.5 scrape
-  // intervals after the pod did, because two targets in one pod are scraped at different moments.
-  if (podFirstSeenAt !== undefined && firstAt - podFirstSeenAt > 1.5 * scrapeMs) return [podFirstSeenAt, 0];
+  // A series that appears on a pod that was already being scraped began at zero.
+  if (podFirstSeenAt !== undefined && firstAt - podFirstSeenAt > MAX_FIRST_SCRAPE_INTERVALS_APART * scrapeMs)
+    return [podFirstSeenAt, 0];
   return inferZeroStartOfNewPod(first, options);
 };
 
+/** Returns a zero at most one scrape before a first point that is later than `newPodsSince`, and otherwise null. */
 const inferZeroStartOfNewPod = ([at]: Point, { newPodsSince, scrapeMs }: IncrementOptions): Point | null =>
   newPodsSince === undefined || at <= newPodsSince ? null : [Math.max(newPodsSince, at - scrapeMs), 0];
 

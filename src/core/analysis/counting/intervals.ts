@@ -37,7 +37,7 @@ export const listPodIntervals = (sample: Sample, bound: number | null): readonly
     interval.failures > interval.requests ? { ...interval, failures: interval.requests } : interval,
   );
 
-/** Returns the time from the first scrape to the last, or 0 without any. */
+/** Returns the time from the earliest interval's start to the latest one's end, or 0 without any. */
 export const measureTimeSpan = (intervals: readonly TimeRange[]): Ms => {
   const end = findHistoryEnd(intervals);
   return maxBy(intervals, ({ from }) => end - from);
@@ -45,7 +45,10 @@ export const measureTimeSpan = (intervals: readonly TimeRange[]): Ms => {
 
 export const findHistoryEnd = (intervals: readonly TimeRange[]): Ms => maxBy(intervals, ({ to }) => to);
 
-/** Splits a histogram's history in the same way, with the summed latency of the requests in place of the failures. */
+/**
+ * Splits a histogram's history by pod and scrape interval. Here `failures` holds the sum of the requests' latencies, in
+ * the histogram's unit. 10 requests of 0.2s each give 2.
+ */
 export const listPodLatencyIntervals = (sample: Sample): readonly PodInterval[] => {
   const sums = sample.kind === 'buckets' ? (sample.sums ?? []) : [];
   return sumSeriesPerPod([...listRequestAndFailureSeries(sample, null), ...signSeries(sums, 'failures')]);
@@ -78,7 +81,7 @@ const listRequestAndFailureSeries = (sample: Sample, bound: number | null): read
   ];
 };
 
-/** A pod's series have almost the same timestamps, so the request series with the most points defines its scrapes. */
+/** Returns a pod's scrape times from its longest request series. Its other series have almost the same timestamps. */
 const listScrapeTimes = (podSeries: readonly SignedSeries[]): readonly Ms[] => {
   let longest: Series['points'] = [];
   for (const { contributesTo, series } of podSeries)
@@ -86,7 +89,10 @@ const listScrapeTimes = (podSeries: readonly SignedSeries[]): readonly Ms[] => {
   return longest.map(([at]) => at);
 };
 
-/** Sums one pod's series into requests and failures per scrape. Scrapes in which a counter decreased are left out. */
+/**
+ * Sums one pod's series into requests and failures per scrape. Each increase goes to the scrape nearest to its point.
+ * Scrapes in which any counter decreased are left out.
+ */
 const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodInterval[] => {
   const scrapeTimes = listScrapeTimes(podSeries);
   const sums = { requests: scrapeTimes.map(() => 0), failures: scrapeTimes.map(() => 0) };
@@ -98,9 +104,13 @@ const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): re
     for (const [at, value] of series.points) {
       const index = findNearestScrapeIndex(scrapeTimes, at, previousIndex);
       const increase = previousValue === null ? 0 : value - previousValue;
-      if (increase >= 0 && Number.isFinite(increase)) sumByScrape[index] = (sumByScrape[index] ?? 0) + sign * increase;
-      // The counter may have decreased at any scrape since its previous point.
-      else isDiscarded.fill(true, Math.min(previousIndex + 1, index), index + 1);
+      if (increase >= 0 && Number.isFinite(increase)) {
+        sumByScrape[index] = (sumByScrape[index] ?? 0) + sign * increase;
+      } else {
+        // The counter may have decreased at any scrape after its previous point, up to and including this one.
+        const firstSuspectIndex = Math.min(previousIndex + 1, index);
+        isDiscarded.fill(true, firstSuspectIndex, index + 1);
+      }
       previousIndex = index;
       previousValue = value;
     }

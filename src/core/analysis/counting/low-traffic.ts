@@ -20,7 +20,9 @@ const MIN_REQUESTS_MARGIN = 1.25;
  * if the rate is not known yet.
  */
 const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, shareMs }: MetricState): number | null => {
-  if (shareMs.stable === 0) {
+  // `share` holds each version's requests at the current weight, and `shareMs` how long they were counted for.
+  const wasStableCountedInStep = shareMs.stable !== 0;
+  if (!wasStableCountedInStep) {
     const { history } = getMetricCalibration(plan.analysis, name);
     return history === null ? null : history.requestsPerSecond / 1000;
   }
@@ -34,8 +36,8 @@ const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, sha
 const MIN_STEP_REQUESTS_FOR_QUERY = 20;
 
 /**
- * Returns how many requests a metric needs in each step. `min-requests` does not make a query wait longer, because a
- * query may be about one rare route.
+ * Returns how many requests a metric needs in each step, and whether a quiet step may end with fewer and leave the rest
+ * to later steps. A `query` may be about one rare route, so it always may, and its minimum is capped.
  */
 export const getRequestMinimum = (
   { analysis, metrics }: Plan,
@@ -49,19 +51,21 @@ export const getRequestMinimum = (
 /** True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. */
 export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean => {
   const { plan, record } = rollout;
-  const step = plan.steps[Math.min(rollout.step, record.steps.length - 1)];
+  const lastStartedIndex = record.steps.length - 1;
+  const step = plan.steps[Math.min(rollout.step, lastStartedIndex)];
   if (step === undefined || step.weight === 0 || !canCarryRequestsOver(plan, metric)) return false;
   if (isCanaryTrafficUnpredictable(plan, metric)) return true;
-  const rate = estimateTotalRequestRate(rollout, metric);
-  if (rate === null) return false;
-  const expectedRequests = (rate * step.weight * step.intervalMs) / ALL_TRAFFIC;
+  const requestsPerMs = estimateTotalRequestRate(rollout, metric);
+  if (requestsPerMs === null) return false;
+  const expectedRequests = (requestsPerMs * step.weight * step.intervalMs) / ALL_TRAFFIC;
   return expectedRequests < MIN_REQUESTS_MARGIN * getRequestMinimum(plan, metric.name).minRequests;
 };
 
+/** True if the canary is under test, and a step may end short of its requests and leave them to later steps. */
 const canCarryRequestsOver = (plan: Plan, { name, versionUnderTest }: MetricState): boolean =>
   versionUnderTest === 'canary' && getRequestMinimum(plan, name).carriesRequestsOver === true;
 
-/** With sticky sessions, only new clients reach the canary. A service with few clients may have none in a step. */
+/** True with sticky sessions, if steps may end short. Only new clients reach the canary, and a step may have none. */
 const isCanaryTrafficUnpredictable = (plan: Plan, metric: MetricState): boolean =>
   hasStickySessions(plan.target) && canCarryRequestsOver(plan, metric);
 
@@ -72,7 +76,8 @@ export const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): 
   // With `route: selector`, a separate check limits how long the canary may go without requests.
   if (plan.target.selectors !== undefined || isCanaryTrafficUnpredictable(plan, metric)) return true;
   if (!isLowTrafficStep(rollout, metric)) return false;
-  const weightedMs = sumBy(record.steps, ({ weight, heldMs }) => (weight * heldMs) / ALL_TRAFFIC);
-  const expectedRequests = (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs;
+  // A minute at 10% brings the canary as many requests as 6s of all traffic.
+  const msAtFullTraffic = sumBy(record.steps, ({ weight, heldMs }) => (weight * heldMs) / ALL_TRAFFIC);
+  const expectedRequests = (estimateTotalRequestRate(rollout, metric) ?? 0) * msAtFullTraffic;
   return expectedRequests < plan.analysis.minRequests;
 };

@@ -20,6 +20,7 @@ import { parseTextRequest } from './request-text.ts';
 
 const MAX_LINE_LENGTH = 64 * 1024;
 const MAX_OPEN_REQUESTS = 2_000;
+const MAX_REQUEST_ID_LENGTH = 100;
 
 export interface LoggedRequest extends RequestLine {
   readonly at: Ms;
@@ -30,12 +31,13 @@ export interface LoggedRequest extends RequestLine {
  * and the status when it ends (lib/log-controller.js). `openPaths` holds the paths of the requests in between.
  */
 const trackOpenRequest = (openPaths: Map<string, string>, fields: LogFields): string | null => {
-  const id = `${fields.get('pid')} ${fields.get('reqid')}`.slice(0, 100);
+  const id = `${fields.get('pid')} ${fields.get('reqid')}`.slice(0, MAX_REQUEST_ID_LENGTH);
   const path = fields.has('reqid') ? findRequestPath(fields) : null;
   if (path !== null && !openPaths.has(id)) openPaths.set(id, path);
   const [oldestId = ''] = openPaths.keys();
   if (openPaths.size > MAX_OPEN_REQUESTS) openPaths.delete(oldestId);
-  if (!fields.has('responsetime')) return null;
+  const endsRequest = fields.has('responsetime');
+  if (!endsRequest) return null;
   const startedPath = openPaths.get(id) ?? null;
   openPaths.delete(id);
   return startedPath;
@@ -55,11 +57,12 @@ export const createRequestLineParser = (): ((text: string) => RequestLine | null
     const fields = parseLogFields(text);
     if (fields === null) return null;
     const startedPath = trackOpenRequest(openPaths, fields);
+    // A structured logger may wrap a line of a text format in its message.
     return parseFieldsRequest(fields, startedPath) ?? parseTextRequest(toPlainText(findLogMessage(fields)));
   };
 };
 
-/** Ranks a logger by what its lines show. A duration is worth more than a user agent. */
+/** Ranks a logger from 0 to 3 by what its first line shows. A duration is worth more than a user agent. */
 const rankDetail = ([request]: readonly RequestLine[]): number =>
   2 * Number(request?.seconds != null) + Number(request?.userAgent != null);
 
@@ -89,7 +92,10 @@ export interface ProbedPod {
   readonly readySince: Ms | null;
 }
 
-/** The probes of all containers are listed, because a proxy in the pod passes its own on to the app. */
+/**
+ * Returns a pod's probes, and since when it is ready, which is 0 if that time cannot be read. The probes of all
+ * containers are listed, because a proxy in the pod passes its own on to the app.
+ */
 export const describeProbedPod = (pod: KubeObject): ProbedPod => {
   const changedAt = findStatusCondition(asBuiltInKind('Pod', pod).status, 'Ready')?.['lastTransitionTime'];
   const readySince = isReadyConditionTrue(pod) ? Date.parse(String(changedAt)) || 0 : null;
@@ -120,6 +126,9 @@ const takeDueProbe = (dueProbes: DueProbesByPath, path: string, at: Ms, probes: 
   return isDue;
 };
 
+const READY_TIME_PRECISION_MS: Ms = 1_000;
+
+/** True if a request is taken for one of the pod's probes. It may use up one of `dueProbes`, so the order matters. */
 const isProbe = (request: LoggedRequest, { probes, readySince }: ProbedPod, dueProbes: DueProbesByPath): boolean => {
   const { path, userAgent, status, at } = request;
   const pathProbes = probes.filter((probe) => probe.path === path);
@@ -127,7 +136,7 @@ const isProbe = (request: LoggedRequest, { probes, readySince }: ProbedPod, dueP
   if (userAgent !== null && !PROBE_AGENT_PATTERN.test(userAgent)) return false;
   if (userAgent?.startsWith('kube-probe') || isProbeRoute(path)) return true;
   // A pod has no users until it is ready. The time of that condition is rounded down to seconds.
-  if (readySince === null || at < readySince + 1_000) return true;
+  if (readySince === null || at < readySince + READY_TIME_PRECISION_MS) return true;
   // Without a user agent, a path such as `/` has probes and users. As many successes as are due count as probes.
   return status < 400 && takeDueProbe(dueProbes, path, at, pathProbes);
 };

@@ -24,9 +24,15 @@ export interface LogPeriod {
 export const computeSinceSeconds = ({ durationMs, lastLineAt }: LogPeriod): number =>
   Math.max(1, Math.ceil(durationMs / 1_000)) + (lastLineAt === null ? 0 : 1);
 
+/** Returns the time that a complete read covers. A first read has no cursor, so it covers all the seconds requested. */
+const getFullReadMs = (period: LogPeriod): Ms =>
+  period.lastLineAt === null ? computeSinceSeconds(period) * 1_000 : period.durationMs;
+
 /**
- * Returns the counts and the next cursor. Returns null if the response is not a log with timestamps, so that it is not
- * mistaken for a log without errors.
+ * Counts the error events and the other lines since the last read, and returns the next cursor. `coverage` is the time
+ * that was read as a share of the period, and only `errors` is scaled by it. 3 errors in half of the period give 6.
+ *
+ * Returns null if the response is not a log with timestamps, so that it is not mistaken for a log without errors.
  */
 export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts & { readonly cursor: Ms }) | null => {
   const lines = parseLogLines(log);
@@ -34,16 +40,16 @@ export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts
   if (lines.length > 0 && stampedLines.length === 0) return null;
   const cursor = period.lastLineAt ?? 0;
   const newLines = stampedLines.filter(({ at }) => at > cursor);
+  // Old lines are parsed too, so that the rest of a stack trace is not taken for a new event.
   const events = findErrorEvents(stampedLines).filter(({ at }) => at > cursor);
   const newestAt = Math.max(
     cursor,
     maxBy(newLines, ({ at }) => at),
   );
 
-  // The read may cover more or less time than the period, so its errors are scaled to the period.
-  let readMs = period.lastLineAt === null ? computeSinceSeconds(period) * 1_000 : period.durationMs;
   const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
-  if (isCut) readMs = Math.min(readMs, newestAt - (newLines[0]?.at ?? newestAt));
+  const newLinesMs = newestAt - (newLines[0]?.at ?? newestAt);
+  const readMs = isCut ? Math.min(getFullReadMs(period), newLinesMs) : getFullReadMs(period);
   const coverage = Math.max(1, readMs) / Math.max(1, period.durationMs);
   const errorLines = sumBy(events, (event) => event.lineCount);
   return {

@@ -49,7 +49,7 @@ export interface ErrorEvent extends LogLine {
   readonly lineCount: number;
 }
 
-/** A long line keeps its level field, because a JSON logger may write the level after the message. */
+/** Cuts a long line, and appends its level field, because a JSON logger may write the level after the message. */
 const shortenLogLine = (text: string): string =>
   text.length <= MAX_LINE_LENGTH
     ? text
@@ -73,12 +73,16 @@ export const parseLogLines = (log: string): readonly LogLine[] => {
 
 type LineKind = 'error' | 'below-error' | 'traceback' | 'exception' | 'cause' | 'indented' | 'blank' | 'plain';
 
+/** Returns a line's level as it is written, such as `error`, `WARN` or `50`. A level field wins over a bare word. */
 const findLogLevel = (text: string): string | undefined => {
   const [, firstCapture, secondCapture] = LEVEL_FIELD_PATTERN.exec(text) ?? BARE_LEVEL_PATTERN.exec(text) ?? [];
   return firstCapture ?? secondCapture;
 };
 
-/** The log level takes precedence over the message, so `level=info msg="0 ERROR"` is not an error. */
+/**
+ * Says whether a line is a message with a level, part of a stack trace, or plain text. The level takes precedence over
+ * the message, so `level=info msg="0 ERROR"` is not an error.
+ */
 const classifyLogLine = (text: string): LineKind => {
   if (text.trim() === '') return 'blank';
   if (PYTHON_TRACEBACK_PATTERN.test(text)) return 'traceback';
@@ -149,6 +153,10 @@ const addLineToRecord = (record: LogRecord, { at, text }: LogLine, kind: LineKin
   }
 };
 
+/**
+ * Returns the log's errors, each with its stack trace as one event. An event's text is its first line and the exception
+ * that follows it, as in `ERROR Payment failed … ValueError: no card`.
+ */
 export const findErrorEvents = (lines: readonly LogLine[]): readonly ErrorEvent[] => {
   const records: LogRecord[] = [];
   for (const line of lines) {

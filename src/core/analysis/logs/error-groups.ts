@@ -8,7 +8,10 @@ const MAX_ERROR_GROUPS = 10;
 /** Matches the fields of a structured log line that describe the event. The other fields only give its context. */
 const MESSAGE_FIELD_PATTERN = /\b(?:msg|message|event|err|error|exception|@mt?)"? ?[:=] ?"((?:[^"\\]|\\.)*)/gi;
 
-/** Reduces a log line to the text that all errors of its kind share. Values that may differ become `#`. */
+/**
+ * Reduces a log line to the text that all errors of its kind share. Quoted values, and words with a digit or an `@`,
+ * become `#`. `order 17 of "Ann" failed` gives `order # of # failed`.
+ */
 const fingerprintLogLine = (line: string): string => {
   const messages = [...line.matchAll(MESSAGE_FIELD_PATTERN)].map(([, text = '']) => text.replaceAll('\\"', '"'));
   const text = messages.join(' ') || line;
@@ -26,8 +29,8 @@ const groupErrorTexts = (logs: readonly string[]): ErrorsByFingerprint => {
 };
 
 /**
- * Groups the canary's error events by fingerprint. Errors that stable does not log come first, and otherwise the
- * order of first occurrence is kept.
+ * Groups the error events in the canary's logs by fingerprint. Errors that stable does not log come first, and
+ * otherwise the order of first occurrence is kept. `isNew` is null if there is no log of stable to compare with.
  */
 export const groupCanaryLogErrors = (
   canary: readonly string[],
@@ -44,7 +47,7 @@ export const groupCanaryLogErrors = (
     .slice(0, MAX_ERROR_GROUPS);
 };
 
-/** A kind of error is one version's own if the other version logs at most this share of it, as by one lost connection. */
+/** A kind of error is one version's own if the other logs at most this share of it. That allows for stray errors. */
 const MAX_SHARE_OF_OTHER_VERSION = 0.05;
 
 const countOwnErrors = (own: ErrorsByFingerprint, other: ErrorsByFingerprint): number => {

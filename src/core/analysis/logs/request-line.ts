@@ -27,19 +27,21 @@ export const extractPath = (target: string): string | null =>
 
 export const SECONDS_PER_UNIT = { ns: 1e-9, us: 1e-6, µs: 1e-6, μs: 1e-6, ms: 1e-3, s: 1 } as const;
 
-/** Parses a duration that names its unit, such as `12 ms`, Google's `0.012s`, or Go's `1m2.5s`. */
+/** Returns the seconds of a duration such as `12 ms`, Google's `0.012s` or Go's `1m2.5s`, or null without a unit. */
 export const parseDurationWithUnit = (text: string): number | null => {
   const [, minutes = '0', amount, unit] = /^(?:(\d{1,4})m)?(\d{1,15}(?:\.\d{1,20})?) ?([nuµμm]?s)$/.exec(text) ?? [];
   if (amount === undefined) return null;
   return 60 * Number(minutes) + Number(amount) * SECONDS_PER_UNIT[unit as keyof typeof SECONDS_PER_UNIT];
 };
 
+/** Matches a word with a digit or a dot, a word without letters, a log level, or a common logger or host name. */
 const PREFIX_WORD_PATTERN =
   /[\d.]|^[^a-z]*$|\b(?:trace|debug|info|notice|warn|warning|error|werkzeug|access|http|web|localhost|unix|unknown)\b/i;
 
 /**
  * True for the text that a server or a logger puts before a request: hosts, addresses, a time, a level and a logger's
- * name. A sentence is rejected, because the app may be quoting a user.
+ * name. A sentence is rejected, because the app may be quoting a user. The first word may be anything, and `I,` is the
+ * level INFO of Ruby's logger.
  */
 export const isLoggerPrefix = (prefix: string): boolean =>
   prefix.split(' ').every((word, index) => index === 0 || word === 'I,' || PREFIX_WORD_PATTERN.test(word));

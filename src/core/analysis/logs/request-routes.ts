@@ -10,7 +10,7 @@ const MAX_SEGMENTS = 4;
 const WORD_SEGMENT_PATTERN = /^(?:v\d{1,2}|[a-z]{1,16}(?:[A-Z][a-z]{2,12}){0,2}(?:[-_][a-z]{1,16}){0,2}(?:\.php)?)$/;
 const MAX_SEGMENT_LENGTH = 24;
 
-/** Turns `/orders/4711/items` into the route of all orders' items. */
+/** Returns a path's route: its first segments, with `*` in place of each that may be an id, such as `4711`. */
 export const collapsePath = (path: string): string => {
   const segments = path.split('/').filter((segment) => segment !== '');
   const isWord = (segment: string): boolean =>
@@ -25,7 +25,7 @@ export const collapsePath = (path: string): string => {
  */
 export const toOpaqueRouteName = (route: string): string => `/(route-${computeShortHash(route).slice(0, 4)})`;
 
-/** Returns the route that takes a route's place if its parent has too many. */
+/** Replaces a route's last segment with `*`. The result stands for all routes of a parent that has too many. */
 export const toSiblingsRoute = (route: string): string => `${route.slice(0, route.lastIndexOf('/'))}/*`;
 
 /** Returns a line such as `/(route-3f2a) is /checkout` for each opaque name in a text that these logs explain. */

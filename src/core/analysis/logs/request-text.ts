@@ -38,20 +38,34 @@ const DURATION_PATTERN = /[ =(]((?:\d{1,4}m)?\d{1,15}(?:\.\d{1,20})? ?[nuµμm]?
 /** The closing quote is optional, so that an unclosed field is scanned only once. */
 const QUOTED_FIELD_PATTERN = /"(?:[^"\\]|\\.)*"?/g;
 
-/** A number without a unit is not used. It could be Apache's microseconds, nginx's seconds, or a size. */
+/**
+ * Returns the duration in seconds from the fields after the status, or null if they have none. A number without a unit
+ * is used only in Puma's and nginx's known forms. Any other could be Apache's microseconds, seconds, or a size.
+ */
 const findTrailingDuration = (fields: string): number | null => {
   const unquoted = fields.replace(QUOTED_FIELD_PATTERN, '""');
   const seconds = PUMA_FIELDS_PATTERN.exec(fields)?.[1] ?? NGINX_TIME_PATTERN.exec(unquoted)?.[1];
   return seconds === undefined ? parseDurationWithUnit(DURATION_PATTERN.exec(unquoted)?.[1] ?? '') : Number(seconds);
 };
 
-/** A client library such as urllib3 quotes its requests too, but after the URL of the server. */
+/**
+ * True if the text before a quoted request is that of a server's access log. A client library such as urllib3 quotes
+ * its requests too, but after the URL of the server.
+ */
 const isServerPrefix = (prefix: string, request: string): boolean => {
   const end = COMMON_PREFIX_PATTERN.exec(prefix) ?? UVICORN_PREFIX_PATTERN.exec(prefix);
   if (end !== null) return isLoggerPrefix(prefix.slice(0, end.index));
   // chi 5 names the client after the request (middleware/logger.go).
   return request.includes('" from ') && isLoggerPrefix(prefix);
 };
+
+/**
+ * The user agent's place among the quoted fields after the status. The combined format has it after the referrer, and
+ * Envoy as the fourth from the end:
+ * https://www.envoyproxy.io/docs/envoy/latest/configuration/observability/access_log/usage
+ */
+const USER_AGENT_INDEX = { combined: 1, envoy: -4 } as const;
+const MAX_QUOTED_FIELDS = 9;
 
 /** Parses the formats that quote the request line, as in `10.0.0.1 - - [TIME] "GET /cart HTTP/1.1" 200 512`. */
 const parseQuotedRequest = (text: string): RequestLine | null => {
@@ -63,15 +77,15 @@ const parseQuotedRequest = (text: string): RequestLine | null => {
   const fields = rest.slice(request.length);
   if (SECOND_STATUS_PATTERN.test(fields)) return null;
 
-  // Only Envoy logs the status 0, if it sent no response. Its user agent is the fourth quoted field from the end:
-  // https://www.envoyproxy.io/docs/envoy/latest/configuration/observability/access_log/usage
   const envoyMs = ENVOY_FIELDS_PATTERN.exec(fields)?.[1];
   const isEnvoy = envoyMs !== undefined;
+  // Only Envoy logs the status 0, if it sent no response.
   if (code === '0' && !isEnvoy) return null;
   const quotedFields = fields.match(QUOTED_FIELD_PATTERN) ?? [];
-  const quotedUserAgent = isEnvoy ? quotedFields.at(-4) : quotedFields[1];
+  const quotedUserAgent = quotedFields.at(isEnvoy ? USER_AGENT_INDEX.envoy : USER_AGENT_INDEX.combined);
   return {
-    format: `quoted ${Math.min(quotedFields.length, 9)}`,
+    // The number of quoted fields tells two loggers apart.
+    format: `quoted ${Math.min(quotedFields.length, MAX_QUOTED_FIELDS)}`,
     status: code === '0' ? STATUS_CLIENT_GAVE_UP : Number(code),
     path: extractPath(target),
     userAgent: quotedUserAgent?.slice(1, -1) ?? null,
