@@ -102,7 +102,10 @@ export const runBacktest = (histories: readonly MetricHistory[], plan: BacktestP
   };
 };
 
-/** Lists a trial for each pod and window. If that would replay too many slots, only every nth pod is used. */
+/**
+ * Lists a trial for each pod and window. The windows end with the newest slot, so the oldest slots may be left over. If
+ * that would replay too many slots, only every nth pod is used.
+ */
 const listTrials = (pods: readonly string[], slotCount: number, slotsPerTrial: number, streamCount: number) => {
   const firstSlot = slotCount % slotsPerTrial;
   const stride = Math.ceil((pods.length * (slotCount - firstSlot) * streamCount) / MAX_REPLAYED_TIME_SLOTS);
@@ -130,7 +133,7 @@ const divideIntoSlots = (history: MetricHistory, from: Ms, slotMs: Ms): SlottedM
   return { ...history, streams };
 };
 
-/** A trial is only valid if its pod existed for the whole time, and both that pod and the others had requests. */
+/** True if a trial's pod was scraped in its first and last quarter, and both that pod and the others had requests. */
 const hasTraffic = (stream: SlottedStream | undefined, { pod, start, end }: Trial): boolean => {
   if (stream === undefined) return false;
   const podSlots = stream.slotsByPod.get(pod) ?? [];
@@ -142,39 +145,49 @@ const hasTraffic = (stream: SlottedStream | undefined, { pod, start, end }: Tria
   return existedThroughout && podRequests > 0 && countRequests(stream.allPods) > podRequests;
 };
 
-/** Returns one test's evidence after each slot. Counts wait until both versions have some, as in a rollout. */
+/**
+ * Returns one stream's evidence after each slot of a trial, whose pod is the subject and all others the reference.
+ * Counts are pending until both sides have some, as in a rollout.
+ */
 const replayStream = (metric: SlottedMetric, stream: SlottedStream, plan: BacktestPlan, trial: Trial) => {
   const { latencyBound, slotsByPod, allPods } = stream;
   const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, latencyBound);
   const states: SimulatedMetric['streams'][number][] = [];
   let evidence = NO_EVIDENCE;
-  let ofPod = ZERO_COUNTS;
-  let ofAllPods = ZERO_COUNTS;
+  let pendingOfPod = ZERO_COUNTS;
+  let pendingOfAll = ZERO_COUNTS;
   for (let slot = trial.start; slot < trial.end; slot += 1) {
-    ofPod = addRequestCounts(ofPod, slotsByPod.get(trial.pod)?.[slot] ?? ZERO_COUNTS);
-    ofAllPods = addRequestCounts(ofAllPods, allPods[slot] ?? ZERO_COUNTS);
-    if (ofPod.requests > 0 && ofAllPods.requests > ofPod.requests) {
+    pendingOfPod = addRequestCounts(pendingOfPod, slotsByPod.get(trial.pod)?.[slot] ?? ZERO_COUNTS);
+    pendingOfAll = addRequestCounts(pendingOfAll, allPods[slot] ?? ZERO_COUNTS);
+    if (pendingOfPod.requests > 0 && pendingOfAll.requests > pendingOfPod.requests) {
       const step = findStepOfSlot(plan, slot - trial.start);
-      const reference = subtractUserCounts(ofAllPods, ofPod);
-      evidence = updateEvidence(evidence, { step, subject: ofPod, reference }, settings);
-      ofPod = ZERO_COUNTS;
-      ofAllPods = ZERO_COUNTS;
+      const reference = subtractUserCounts(pendingOfAll, pendingOfPod);
+      evidence = updateEvidence(evidence, { step, subject: pendingOfPod, reference }, settings);
+      pendingOfPod = ZERO_COUNTS;
+      pendingOfAll = ZERO_COUNTS;
     }
     states.push({ latencyBound, evidence });
   }
   return states;
 };
 
+/** Returns the index of the plan's step in which a trial's slot begins. `index` counts from the trial's start. */
 const findStepOfSlot = ({ steps, pollIntervalMs }: BacktestPlan, index: number): number =>
   steps.findLastIndex((_, step) => sumBy(steps.slice(0, step), ({ ms }) => ms) <= index * pollIntervalMs);
 
-/** The score is a mean of likelihood ratios, so the analysis can be skipped while none of them reaches a threshold. */
-const isSuspect = (evidence: Evidence, { analysis }: BacktestPlan): boolean => {
+/**
+ * False if this evidence cannot hold or fail the rollout, so that the full analysis can be skipped. The score is a mean
+ * of likelihood ratios, and so never above the largest. An obvious failure needs no score.
+ */
+const mayHoldOrFail = (evidence: Evidence, { analysis }: BacktestPlan): boolean => {
   const logs = [...evidence.starts.flatMap(({ logRatios }) => logRatios), ...evidence.ceilingLogRatios];
   return Math.max(...logs) >= Math.log(analysis.holdOdds) || findObviousFailure(evidence, null) !== null;
 };
 
-/** Analyses one trial slot by slot, until it ends or is rolled back. */
+/**
+ * Analyses one trial slot by slot, until it ends or is rolled back, and returns it with its outcome. A dry-run metric
+ * appears in `failedMetrics`, but neither holds nor rolls back.
+ */
 const replay = (metrics: readonly SlottedMetric[], plan: BacktestPlan, trial: Trial) => {
   const replayed = metrics.map((metric) => ({
     ...metric,
@@ -186,7 +199,7 @@ const replay = (metrics: readonly SlottedMetric[], plan: BacktestPlan, trial: Tr
     const current = replayed.map(({ spec, calibration, statesByStream }) => {
       return { spec, calibration, streams: statesByStream.flatMap((states) => states[slot] ?? []) };
     });
-    if (!current.some(({ streams }) => streams.some(({ evidence }) => isSuspect(evidence, plan)))) continue;
+    if (!current.some(({ streams }) => streams.some(({ evidence }) => mayHoldOrFail(evidence, plan)))) continue;
 
     const verdicts = analyseSimulatedMetrics(current, plan);
     // A suspect metric delays the rollout only at the end of a step.
@@ -202,12 +215,14 @@ const replay = (metrics: readonly SlottedMetric[], plan: BacktestPlan, trial: Tr
   return result;
 };
 
+const FLOOR_MULTIPLES = [2, 3, 5];
+
 /** Lists the floors to try for an error metric that has none: round multiples of stable's error rate, lowest first. */
 const listCandidateFloors = ({ spec, streams }: SlottedMetric): readonly number[] => {
   if (spec.kind !== 'counted' || spec.floor !== null) return [];
   const slots = streams[0]?.allPods.filter((slot) => slot !== undefined) ?? [];
   const failureRatio = computeFailureRatio(sumRequestCounts(slots));
-  return [2, 3, 5].map((factor) => Number((factor * failureRatio).toPrecision(2)));
+  return FLOOR_MULTIPLES.map((factor) => Number((factor * failureRatio).toPrecision(2)));
 };
 
 /**

@@ -13,7 +13,7 @@ import { listPodIntervals, measureTimeSpan } from '../counting/intervals.ts';
 import { findIdlePeriod } from '../service/idle-period.ts';
 import { withoutProbesInHistory } from '../service/user-history.ts';
 import { sumRequestCounts } from '../statistics/evidence.ts';
-import { computeMinStepDuration } from '../thresholds/query-windows.ts';
+import { computeMinStepDuration, SCRAPES_PER_FULL_WINDOW } from '../thresholds/query-windows.ts';
 import { type MetricHistory, runBacktest } from './backtest.ts';
 import type { ForecastSchedule, TrafficProfile } from './power.ts';
 import { estimateCostOfFullyBrokenCanary, estimateDetectionTimes } from './power.ts';
@@ -69,9 +69,13 @@ const selectForecastTimings = (plan: Plan) => {
   if (counters.every(({ name }) => directScrape?.metrics.includes(name)))
     return { ...DIRECT_SCRAPE_TIMINGS, providerDelayMs };
   if (provider !== null) return { pollIntervalMs: provider.bucketMs, scrapeMs: provider.bucketMs, providerDelayMs };
-  return { pollIntervalMs: timings.queryIntervalMs, scrapeMs: timings.minWindowMs / 4, providerDelayMs };
+  const scrapeMs = timings.minWindowMs / SCRAPES_PER_FULL_WINDOW;
+  return { pollIntervalMs: timings.queryIntervalMs, scrapeMs, providerDelayMs };
 };
 
+const TRICKLE_RESPONSES_MS: Ms = 10_000;
+
+/** Returns the shares and durations that the plan's steps have in a healthy rollout. */
 const buildForecastSchedule = (plan: Plan): ForecastSchedule => {
   const steps = plan.steps.map(({ weight }, index) => ({
     share: weight / ALL_TRAFFIC,
@@ -79,8 +83,8 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => {
   }));
   const schedule = { ...selectForecastTimings(plan), steps, analysis: plan.analysis };
   if (plan.trickle === undefined) return schedule;
-  // The trickle needs some seconds for its responses, and then a scrape.
-  const trickleMs = Math.min((steps[0]?.ms ?? 0) / 2, 10_000 + schedule.scrapeMs);
+  // The trickle waits for its responses and then for a scrape, but gets at most half of the first step.
+  const trickleMs = Math.min((steps[0]?.ms ?? 0) / 2, TRICKLE_RESPONSES_MS + schedule.scrapeMs);
   return { ...schedule, trickle: { share: plan.trickle.weight / ALL_TRAFFIC, ms: trickleMs } };
 };
 
@@ -106,6 +110,7 @@ const forecastMetric = (
   const { requests } = sumRequestCounts(intervals);
   if (requests === 0 || durationMs === 0) return problem({ kind: 'idle' });
 
+  // All streams count the same requests, so the first one's total serves for each.
   const failureRates = streams.map(({ latencyBound, intervals }) => {
     const { failures } = sumRequestCounts(intervals);
     return { latencyBound, failures, failureRatio: Math.min(1, failures / requests) };
@@ -128,10 +133,21 @@ const forecastMetric = (
 const INTERVAL_MULTIPLIERS = [1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60];
 /** A longer interval is only suggested if the rollout stays within this time, because users would not wait longer. */
 const MAX_SUGGESTED_ROLLOUT_MS: Ms = 2 * 3_600_000;
+/** The multiples of stable's failure rate that a plan should detect. */
+const DETECTION_GOALS = { preferred: 2, fallback: 5 } as const;
+
+/** Returns the smallest multiple of stable's failure rate that is detected reliably if each step is stretched. */
+const findSmallestDetectedFactor = (profile: TrafficProfile, schedule: ForecastSchedule, stretch: number) => {
+  const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * stretch }));
+  const detections = estimateDetectionTimes(profile, { ...schedule, steps }, 0, steps.length - 1);
+  const factor = detections.find(({ isReliable, medianMs }) => isReliable && medianMs !== null)?.regressionFactor;
+  return typeof factor === 'number' ? factor : null;
+};
 
 /**
- * Suggests a step interval that is long enough to detect a doubled failure rate. If the rollout would then take too
- * long, it aims at five times the rate instead.
+ * Suggests the shortest step interval that meets the preferred goal, or else the fallback. The steps may take at most
+ * half of the `timeout`. If no interval meets either goal, it reports too little traffic. Returns null if the plan
+ * already meets the best goal within reach, or if stable has no failures to multiply.
  */
 const suggestLongerInterval = (
   profile: TrafficProfile,
@@ -140,32 +156,27 @@ const suggestLongerInterval = (
 ): ForecastAdvice | null => {
   const [first] = schedule.steps;
   if (first === undefined || profile.failureRatios.every(({ failureRatio }) => failureRatio === 0)) return null;
-  const findSmallestDetectedFactor = (intervalFactor: number): number | null => {
-    const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * intervalFactor }));
-    const detections = estimateDetectionTimes(profile, { ...schedule, steps }, 0, steps.length - 1);
-    const factor = detections.find(({ isReliable, medianMs }) => isReliable && medianMs !== null)?.regressionFactor;
-    return typeof factor === 'number' ? factor : null;
-  };
-  const beforeChange = findSmallestDetectedFactor(1);
+  const beforeChange = findSmallestDetectedFactor(profile, schedule, 1);
   const maxRolloutMs = Math.min(plan.timings.timeoutMs / 2, MAX_SUGGESTED_ROLLOUT_MS);
   const maxMultiplier = maxRolloutMs / sumBy(schedule.steps, ({ ms }) => ms);
-  for (const goal of [2, 5]) {
+  for (const goal of [DETECTION_GOALS.preferred, DETECTION_GOALS.fallback]) {
     if (beforeChange !== null && beforeChange <= goal) return null;
     for (const factor of INTERVAL_MULTIPLIERS.filter((multiplier) => multiplier <= maxMultiplier)) {
-      const afterChange = findSmallestDetectedFactor(factor);
+      const afterChange = findSmallestDetectedFactor(profile, schedule, factor);
       if (afterChange !== null && afterChange <= goal)
         return { kind: 'interval', factor, firstIntervalMs: first.ms * factor, beforeChange, afterChange };
     }
   }
-  return { kind: 'little-traffic', worse: 5 };
+  return { kind: 'little-traffic', worse: DETECTION_GOALS.fallback };
 };
 
-/** Direct scraping needs a broad RBAC permission, so it must save half of the failed requests, and at least this many. */
+/** Direct scraping needs a broad RBAC permission, so it must save half the failed requests, and at least this many. */
 const MIN_SAVED_REQUESTS = 10;
+const MIN_SLOW_SCRAPE_INTERVAL_MS: Ms = 5_000;
 
 /** Suggests scraping the pods directly if that rolls back a fully broken canary after far fewer requests. */
 const suggestDirectScraping = (profile: TrafficProfile, schedule: ForecastSchedule): ForecastAdvice | null => {
-  if (schedule.scrapeMs < 5_000) return null;
+  if (schedule.scrapeMs < MIN_SLOW_SCRAPE_INTERVAL_MS) return null;
   const directSchedule = { ...schedule, ...DIRECT_SCRAPE_TIMINGS, providerDelayMs: 0 };
   const beforeChange = estimateCostOfFullyBrokenCanary(profile, schedule);
   const afterChange = estimateCostOfFullyBrokenCanary(profile, directSchedule);

@@ -1,4 +1,10 @@
-// The power analysis estimates which regressions a plan detects, and when.
+// The power analysis estimates which regressions a plan detects, and when. It runs the real analysis on both versions'
+// expected counts, which may be fractional.
+//
+// Let R be the requests per second, w the canary's share, p stable's failure ratio, r the size of the regression and d
+// the tolerance. Each second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood
+// ratio of the alternative r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi. That is linear
+// in the counts, so when the expected counts cause a rollback, about half of real releases have had one too.
 
 import type { Evidence } from '../../../base/model/evidence.ts';
 import type { Detection, RegressionFactor, TotalFailureCost } from '../../../base/model/forecast.ts';
@@ -47,17 +53,8 @@ const Z_SCORE_90_PERCENT = 1.28;
 const RESOLUTION_MS: Ms = 100;
 
 /**
- * Estimates when regressions that start in step `firstStep` are detected, up to the end of step `lastStep`. The real
- * analysis is run on both versions' expected counts, which may be fractional.
- *
- * Let R be the requests per second, w the canary's share, p stable's failure ratio, r the size of the regression and d
- * the tolerance. Each second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood
- * ratio of the alternative r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi.
- *
- * When this expected evidence score reaches the threshold with at least three failures, half of real releases have
- * reached it too. The score is a sum of exponentials, and so convex in time. It crosses the threshold once, and
- * bisection finds that time. To check for 90% power, the canary's failures are lowered by 1.28 standard deviations,
- * each sqrt(phi k (1-p)).
+ * For each size of regression that starts in step `firstStep`, returns the median time to its rollback, and whether
+ * nine of ten are rolled back. Only rollbacks up to the end of step `lastStep` count.
  */
 export const estimateDetectionTimes = (
   profile: TrafficProfile,
@@ -69,9 +66,10 @@ export const estimateDetectionTimes = (
   const totalMs = sumBy(schedule.steps.slice(firstStep, lastStep + 1), ({ ms }) => ms);
   // If stable never failed, multiples of its failure ratio are meaningless, so only a total failure is forecast.
   const factors = REGRESSION_SIZES.filter((factor) => factor === 'all' || (maxRatio > 0 && maxRatio * factor < 1));
+  const meanLagMs = schedule.scrapeMs / 2;
   return factors.map((factor) => {
     const estimate = (zScore: number): Ms | null =>
-      estimateTimeToRollback(profile, schedule, { factor, firstStep, zScore }, totalMs, schedule.scrapeMs / 2);
+      estimateTimeToRollback(profile, schedule, { factor, firstStep, zScore }, totalMs, meanLagMs);
     return { regressionFactor: factor, medianMs: estimate(0), isReliable: estimate(Z_SCORE_90_PERCENT) !== null };
   });
 };
@@ -96,7 +94,10 @@ export const estimateCostOfFullyBrokenCanary = (
   return { detectionMs, requests: countRequests(detectionMs), maxRequests };
 };
 
-/** A canary that fails every request never leaves its trickle, and needs a few more failures there. */
+/**
+ * Returns the schedule that a rollout with this regression follows. That is the planned one, except that a canary which
+ * fails every request from the start never leaves its trickle, and needs a few more failures for a rollback there.
+ */
 const getScheduleOfRegression = (
   { spec }: TrafficProfile,
   schedule: ForecastSchedule,
@@ -109,7 +110,11 @@ const getScheduleOfRegression = (
   return { ...schedule, trickle: endlessTrickle, analysis: { ...analysis, minFailures: BROKEN_CANARY.failures } };
 };
 
-/** Returns the time until a regression causes a rollback, or null if that takes over `totalMs`. Data is `lagMs` old. */
+/**
+ * Returns the time until the poll that rolls a regression back, or null if that takes over `totalMs`. A poll's data is
+ * `lagMs` old. The score is a sum of exponentials and so convex in time. It crosses the threshold once, which allows
+ * bisection.
+ */
 const estimateTimeToRollback = (
   profile: TrafficProfile,
   planned: ForecastSchedule,
@@ -143,7 +148,11 @@ const wouldRollBack = (profile: TrafficProfile, schedule: ForecastSchedule, regr
   return verdict?.kind === 'failed';
 };
 
-/** One observation per step is enough for the evidence, because the rates are constant within a step. */
+/**
+ * Returns the evidence that the expected counts give. The regression's failures are lowered by `zScore` standard
+ * deviations. Their count k is binomial, with its variance multiplied by the dispersion: phi k (1 - `meanRatio`).
+ * One observation per step is enough, because the rates are constant within a step.
+ */
 const simulateEvidence = (
   stepRequests: readonly StepRequests[],
   stableRatio: number,
@@ -158,6 +167,7 @@ const simulateEvidence = (
   for (const [step, { canary, stable }] of stepRequests.entries()) {
     const subject = { requests: canary, failures: canary * (step < firstStep ? stableRatio : regressedRatio) };
     const reference = { requests: stable, failures: stable * stableRatio };
+    // At a weight of 100%, the canary is compared with an upper limit of stable's earlier failure ratio.
     const limit = stable === 0 ? computeFailureRatioUpperLimit(evidence.reference, settings.dispersion) : null;
     evidence = updateEvidence(evidence, { step, subject, reference, referenceUpperLimit: limit }, settings);
   }
@@ -166,7 +176,7 @@ const simulateEvidence = (
 
 type StepRequests = Readonly<Record<VersionRole, number>>;
 
-/** Returns each version's requests in the steps that have begun by the time `until`. */
+/** Returns each version's expected requests in each step, up to the time `until`. The trickle opens the first step. */
 const listStepRequests = ({ requestsPerSecond }: TrafficProfile, { steps, trickle }: ForecastSchedule, until: Ms) => {
   const requests: StepRequests[] = [];
   let remainingMs = until;

@@ -13,6 +13,7 @@ export interface SimulatedMetric {
   readonly streams: readonly Pick<EvidenceStream, 'latencyBound' | 'evidence'>[];
 }
 
+/** Returns each metric's verdict in a step before the last. Apart from its evidence, each metric's state is empty. */
 export const analyseSimulatedMetrics = (
   metrics: readonly SimulatedMetric[],
   { analysis, steps }: { readonly analysis: PlannedAnalysis; readonly steps: readonly unknown[] },

@@ -29,7 +29,10 @@ const keepFirstKillPerContainer = (kills: readonly OomKill[]): OomKill[] =>
     .filter(({ container }, index) => kills.findIndex((kill) => kill.container === container) === index)
     .slice(0, MAX_OOM_KILLED_CONTAINERS);
 
-/** Adds the OOM kills that a poll shows. They are saved, because a pod's status keeps only its last termination. */
+/**
+ * Adds the OOM kills that a poll shows. They are saved, because a pod's status keeps only its last termination. A
+ * canary pod that is older than the rollout may run an earlier release, so only its kills since the first step count.
+ */
 export const recordOomKills = (
   state: PodsState,
   podsByVersion: Readonly<Record<VersionRole, readonly PodHealth[]>>,

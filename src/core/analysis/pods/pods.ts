@@ -48,6 +48,7 @@ const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHe
   const pods: TrackedPod[] = [];
   let { restarts, readinessFailures, lastTerminationReason } = before;
   for (const observed of observedPods) {
+    // These three fields are not saved.
     const { terminationReasons: _reasons, createdAt: _createdAt, oomKills: _oomKills, ...pod } = observed;
     const previous = previousByName.get(pod.name);
     if (previous === undefined) {
@@ -55,6 +56,7 @@ const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHe
       continue;
     }
     const { newRestarts, terminationReason } = countNewRestarts(previous, observed);
+    // A new transition time reveals that the pod was unready between two polls.
     const hasStayedReady = pod.isReady && pod.readinessChangedAt === previous.readinessChangedAt;
     let isCountedUnready = previous.isCountedUnready && !pod.isReady;
     if (newRestarts > 0) {
@@ -99,6 +101,7 @@ export const updatePodHealthEvidence = (
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
 
+/** Returns a text such as `restarted 2 times (last: OOMKilled) and became unready once`, or `stayed up`. */
 const describeRestartsAndUnreadiness = (counts: PodFailureCounts): string => {
   const { restarts, readinessFailures, lastTerminationReason } = counts;
   const lastEnd = lastTerminationReason === '' ? '' : ` (last: ${lastTerminationReason})`;
@@ -117,7 +120,10 @@ export const describePodFailures = ({ canary, stable }: PodsState): string | nul
     ? null
     : `canary pods ${describeRestartsAndUnreadiness(canary)}, stable pods ${describeRestartsAndUnreadiness(stable)}`;
 
-/** Explains why the canary's OOM kill, restarts or unreadiness require a rollback. Returns null if they do not. */
+/**
+ * Explains why the canary's pods require a rollback, or returns null. An OOM kill that stable lacks is enough. Other
+ * restarts and unreadiness must number `minFailures`, and be a crash loop or reach the rollback threshold.
+ */
 export const findPodFailure = (
   state: PodsState,
   { rollbackOdds, minFailures }: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures'>,

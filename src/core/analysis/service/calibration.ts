@@ -71,10 +71,12 @@ export const calibrateMetric = (
   const listIntervals = (bound: number | null) => (history === null ? [] : listPodIntervals(history, bound));
   const bounds = metric.kind === 'latency' ? latencyBounds : [null];
   const streams = bounds.map(listIntervals).filter((intervals) => intervals.length > 0);
+  // A latency metric without a bound has no stream, but its history still shows the request rate.
   const firstStream = streams[0] ?? listIntervals(null);
   const summary = summariseHistory(firstStream, keepHealthyIntervals(firstStream));
   const isHistoryShort = (summary?.durationMs ?? 0) < MIN_FULL_HISTORY_MS;
 
+  // One calibration serves all streams, so it takes the largest of their estimates.
   const estimates = streams.map((stream) => estimateDispersionAndTolerance(keepHealthyIntervals(stream), canaryPods));
   const dispersion = Math.max(1, ...estimates.map((estimate) => estimate.dispersion));
   let calibration: Omit<Calibration, 'evidenceWeight'> = {
@@ -91,12 +93,16 @@ export const calibrateMetric = (
   return isHistoryShort ? { ...calibration, learnsDispersion: true } : calibration;
 };
 
+/** A longer period finds a pod with few requests, and a shorter one a pod that has only just fallen sick. */
+const SICK_POD_SEARCH_MS = { long: 4 * 60_000, short: 60_000 } as const;
+
+/** Returns a pod that kept failing or stayed slow at the end of stable's history, or null. */
 const findRecentlySickPod = (metric: PlannedCounter, history: Sample): SickPod | null => {
   const intervals = metric.kind === 'counted' ? listPodIntervals(history, null) : listPodLatencyIntervals(history);
   const end = findHistoryEnd(intervals);
   const listLast = (ms: Ms) => intervals.filter(({ to }) => to > end - ms);
-  // A longer period finds a pod with few requests, and a shorter one a pod that has only just fallen sick.
-  return findSickPod(metric, listLast(4 * 60_000)) ?? findSickPod(metric, listLast(60_000));
+  const { long, short } = SICK_POD_SEARCH_MS;
+  return findSickPod(metric, listLast(long)) ?? findSickPod(metric, listLast(short));
 };
 
 /**
@@ -112,6 +118,7 @@ const estimateDispersionForStickySessions = (
 ): number =>
   Math.max(isHistoryShort ? MAX_ASSUMED_BURST_SIZE : 1, dispersion, ...streams.map(estimateDispersionOverTime));
 
+/** Returns the traffic of all pods and the failure ratio of the healthy ones, or null if there were no requests. */
 const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInterval[]): Calibration['history'] => {
   const { requests } = sumRequestCounts(all);
   const durationMs = measureTimeSpan(all);
@@ -123,7 +130,10 @@ const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInte
 
 // --- Latency bounds ---------------------------------------------------------------
 
-/** Selects the histogram bounds at which latency is analysed. The user's `bound` comes first. */
+/**
+ * Selects the histogram bounds at which latency is analysed. The user's `bound` comes first. Others are chosen from
+ * stable's history, with its `current` counters as the fallback.
+ */
 const selectLatencyBounds = (
   { bound: userBound }: PlannedLatency,
   history: Sample | null,
@@ -187,19 +197,22 @@ const selectBestAvailableBounds = (counts: readonly BoundCounts[]): readonly num
   return nearest === undefined ? [] : [nearest.latencyBound];
 };
 
-/** A group of requests counts as long-running if hardly any request has a latency in the tenfold range below it. */
-const LONG_RUNNING_GAP = { factor: 10, minShareAbove: 0.9 } as const;
+/**
+ * The requests above a bound are long-running if `minShareAbove` of them also exceed `factor` times that bound, and at
+ * least `minShareBelow` of all requests stay within the bound.
+ */
+const LONG_RUNNING_GAP = { factor: 10, minShareAbove: 0.9, minShareBelow: 0.25 } as const;
 
 /**
- * Returns the share of requests that are long polls or streams. They exceed every bound that is useful for the other
- * requests, and so must not count towards `maxShare`.
+ * Returns the share of requests that are long polls or streams, or 0. It is 0.3 if 30% exceed 0.1 s and 29% exceed 1 s.
+ * Such requests exceed every bound that is useful for the others, and so must not count towards `maxShare`.
  */
 const findLongRunningShare = (counts: readonly BoundCounts[]): number => {
   for (const lower of counts) {
     const slowerShare = computeFailureRatio(lower);
     const upper = counts.find(({ latencyBound }) => latencyBound >= LONG_RUNNING_GAP.factor * lower.latencyBound);
     const areNearlyAllFarSlower = (upper?.failures ?? 0) >= LONG_RUNNING_GAP.minShareAbove * lower.failures;
-    const areEnoughFaster = slowerShare <= 1 - INFORMATIVE_BOUNDS.maxShare;
+    const areEnoughFaster = slowerShare <= 1 - LONG_RUNNING_GAP.minShareBelow;
     if (areNearlyAllFarSlower && areEnoughFaster) return slowerShare;
   }
   return 0;

@@ -54,7 +54,7 @@ export const findEvidenceWithoutBurstAllowance = (
   return isSevere ? rescaleEvidence(evidence, overdispersion.dispersion / calibration.dispersion) : null;
 };
 
-/** Changing phi rescales every log-likelihood ratio by the same factor, because each is a sum divided by phi. */
+/** Converts evidence to a new phi. `factor` is old phi over new phi, as each log ratio is a sum divided by phi. */
 const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
   const scaleLogs = (logs: readonly number[]): readonly number[] => logs.map((log) => log * factor);
   return {
@@ -66,7 +66,7 @@ const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
   };
 };
 
-/** Returns the burst size of a metric's failures, as it is known at this point of the rollout. */
+/** Returns the burst size that a metric's first stream has learned so far, or else the one from stable's history. */
 export const getCurrentDispersion = ({ plan }: Rollout, { name, streams: [stream] }: MetricState): number => {
   const calibration = getMetricCalibration(plan.analysis, name);
   return stream === undefined ? calibration.dispersion : withLearnedDispersion(calibration, stream).dispersion;

@@ -26,7 +26,10 @@ const MAX_CANDIDATES = 4;
 /** A script may check more than one URL in each run. */
 const MAX_REQUESTS_PER_PROBE = 2;
 
-/** Lists every way in which the probes may be counted, fewest first. A probe appears once for each of its requests. */
+/**
+ * Lists every way in which the probes may be counted, fewest requests first. A probe appears once for each request that
+ * it sends in one run, so `[a]` gives `[]`, `[a]` and `[a, a]`.
+ */
 const listCombinations = (probes: readonly CountedProbe[]): readonly (readonly CountedProbe[])[] => {
   let combinations: (readonly CountedProbe[])[] = [[]];
   for (const probe of probes) {
@@ -38,8 +41,9 @@ const listCombinations = (probes: readonly CountedProbe[]): readonly (readonly C
 };
 
 /**
- * Returns the combination of candidates that explains the most windows. It is empty unless that is most of them.
- * `perScrapeOptions` are the numbers of requests that one metrics scrape may add.
+ * Returns the combination of candidates that explains the most windows, or none unless that is more than half of them.
+ * A window is about a minute of one pod. It is explained if the probes and scrapes alone add up to its requests.
+ * `perScrapeOptions` are the numbers of requests that one metrics scrape may add. A tie goes to the fewest requests.
  */
 const selectProbesThatExplainRequests = (
   intervals: readonly PodInterval[],
@@ -65,6 +69,15 @@ const selectProbesThatExplainRequests = (
 };
 
 /**
+ * Lists the routes on which to look for probes. Health routes come first, so that a probe which is counted there is not
+ * also looked for among the users. If a known probe has no route or the app has none, null stands for all requests.
+ */
+const listRoutesToSearch = (signals: Signals, routes: readonly string[]): readonly (string | null)[] => {
+  const isSplitByRoute = signals.routeLabels.length > 0 && signals.probes.every(({ route }) => route !== null);
+  return isSplitByRoute ? [...routes.filter(isHealthRoute), ...signals.busiestRoutes] : [null];
+};
+
+/**
  * Returns those of the `hidden` probes that stable's history shows among the user requests, each with its route.
  * `routes` are all of stable's routes, and `signals.probes` the probes that are already known to be counted.
  */
@@ -79,14 +92,12 @@ export const inferHiddenProbes = (
     .filter(({ isStartup }) => !isStartup)
     .slice(0, MAX_CANDIDATES)
     .map(({ intervalMs, isStartup }): CountedProbe => ({ route: null, intervalMs, isStartup, isInferred: true }));
-  // Health routes come first, so that a probe which is counted there is not also looked for among the users.
-  const isSplitByRoute = signals.routeLabels.length > 0 && signals.probes.every(({ route }) => route !== null);
-  const searchedRoutes = isSplitByRoute ? [...routes.filter(isHealthRoute), ...signals.busiestRoutes] : [null];
   const inferred: CountedProbe[] = [];
-  for (const route of searchedRoutes) {
+  for (const route of listRoutesToSearch(signals, routes)) {
     if (candidates.length === 0) break;
     const intervals = listScrapeIntervalsForRoute(history, signals, route);
     const knownProbes = signals.probes.filter((probe) => probe.route === route);
+    // A count of all requests may include the metrics scrapes too.
     const perScrapeOptions = route === null ? [0, 1] : [0];
     const found = selectProbesThatExplainRequests(intervals, knownProbes, candidates, perScrapeOptions);
     candidates = candidates.filter((probe) => !found.includes(probe));

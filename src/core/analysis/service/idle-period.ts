@@ -25,15 +25,20 @@ const looksLikeTrialScrapes = (intervals: readonly PodInterval[]): boolean => {
   const bursts = active.filter(({ requests }) => requests >= TRIAL_BURST_REQUESTS.min);
   const podCount = new Set(intervals.map(({ pod }) => pod)).size;
   const isTrial = ({ pod, requests }: PodInterval) => pod === bursts[0]?.pod && requests <= TRIAL_BURST_REQUESTS.max;
+  // Each trial adds requests to one interval of every pod.
   const maxActiveIntervals = Math.min(bursts.length * podCount, intervals.length / 2);
   return bursts.length <= MAX_TRIALS && bursts.every(isTrial) && active.length <= maxActiveIntervals;
 };
 
-/** Returns null if the history is empty or has user requests. Its probes must already have been removed. */
+/**
+ * Returns the history's length if it has no requests, or only this action's own scrapes. Returns null if it is empty or
+ * has user requests. Its probes must already have been removed.
+ */
 export const findIdlePeriod = (history: Sample | null, signals: Signals | undefined): IdlePeriod | null => {
   const intervals = history === null ? [] : listPodIntervals(history, null);
   if (intervals.length === 0) return null;
   const requests = sumBy(intervals, (interval) => interval.requests);
-  if (requests > 0 && !(signals?.scrapeCounting === 'counted' && looksLikeTrialScrapes(intervals))) return null;
+  const hasOnlyTrialScrapes = signals?.scrapeCounting === 'counted' && looksLikeTrialScrapes(intervals);
+  if (requests > 0 && !hasOnlyTrialScrapes) return null;
   return { durationMs: measureTimeSpan(intervals), trialScrapes: requests };
 };

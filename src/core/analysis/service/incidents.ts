@@ -12,6 +12,7 @@ const MIN_BLOCK_MS: Ms = 30_000;
  * incidents. Any further ones are the service's usual bursts, which are needed to estimate the burst size.
  */
 const MAX_INCIDENTS = 3;
+const MIN_RECURRING_INCIDENTS = 3;
 /**
  * An outlier in stable's history is severe if its error rate is at least this far from the median. Severe outliers are
  * removed as incidents however often they recur, as in a flapping outage.
@@ -33,6 +34,7 @@ const MIN_STANDARD_DEVIATIONS = 3;
 interface Episode {
   readonly firstIndex: number;
   lastIndex: number;
+  /** How many failures more or fewer than expected the windows had, summed. */
   deviation: number;
   isSevere: boolean;
 }
@@ -54,13 +56,13 @@ const sumByBlock = (intervals: readonly PodInterval[]) => {
 };
 
 /**
- * Returns the usual length of the incidents in stable's history if there are at least three, and otherwise 0. Scrapes
- * blur an incident by about one time window, which is subtracted.
+ * Returns the median length of the incidents in stable's history, or 0 if there are too few to call them recurring.
+ * Scrapes blur an incident by about one block, so one that touches three blocks of 30 s counts as 60 s.
  */
 export const measureRecurringIncidentMs = (intervals: readonly PodInterval[]): Ms => {
   const { blocks, blockMs } = sumByBlock(intervals);
   const lengths = findErrorRateOutlierPeriods(blocks).map(({ firstIndex, lastIndex }) => lastIndex - firstIndex);
-  if (lengths.length < MAX_INCIDENTS) return 0;
+  if (lengths.length < MIN_RECURRING_INCIDENTS) return 0;
   return blockMs * Math.max(1, findUpperMedian(lengths));
 };
 
@@ -91,7 +93,8 @@ const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>)
     const expected = medianRate * requests;
     const deviation = Math.abs(failures - expected);
     const isSevere = deviation >= MIN_SEVERE_DIFFERENCE * requests;
-    const isBeyondChance = deviation > MIN_EXTRA_FAILURES + MIN_STANDARD_DEVIATIONS * Math.sqrt(expected);
+    const poissonStandardDeviation = Math.sqrt(expected);
+    const isBeyondChance = deviation > MIN_EXTRA_FAILURES + MIN_STANDARD_DEVIATIONS * poissonStandardDeviation;
     const isLarge = isSevere || deviation > MIN_RELATIVE_DIFFERENCE * expected;
     if (!isBeyondChance || !isLarge) continue;
 

@@ -58,9 +58,9 @@ export const estimateDispersionAndTolerance = (
   history: readonly PodInterval[],
   canaryPods: number,
 ): Pick<Calibration, 'dispersion' | 'tolerance'> => {
-  const blocksByLength = groupCountsForEachWindowLength(withoutIncidents(history));
+  const blocksByLength = cutIntoBlocksOfEachLength(withoutIncidents(history));
   const [shortestBlocks = []] = blocksByLength;
-  const neighbours = groupNeighbouringTimeWindows(shortestBlocks);
+  const neighbours = groupNeighbouringBlocks(shortestBlocks);
   const phiOverTime = selectSignificantDispersion([neighbours], MIN_NEIGHBOUR_STANDARD_ERRORS);
   if (!canCompareFailuresByPod(shortestBlocks)) return { dispersion: phiOverTime, tolerance: DEFAULT_TOLERANCE };
 
@@ -78,7 +78,10 @@ const withoutPodEffects = (blocks: readonly CellGroup[], effects: PodEffects | n
   return blocks.map((block) => block.map((cell) => ({ ...cell, requests: cell.requests * getRatio(cell.pod) })));
 };
 
-/** Allows two standard errors of the difference between the mean of the canary's pods and the mean of stable's. */
+/**
+ * Returns how many times as often as stable the canary may fail. Each version's pods are taken as a random sample, and
+ * two standard errors of the difference between two sample means are allowed. Two pods each that vary by 20% give 1.4.
+ */
 const computeTolerance = (effects: PodEffects | null, canaryPods: number): number => {
   if (effects === null) return DEFAULT_TOLERANCE;
   const stablePods = effects.relativeFailureRatios.size;
@@ -90,25 +93,26 @@ const computeTolerance = (effects: PodEffects | null, canaryPods: number): numbe
  * Estimates the dispersion factor (phi) from how the failures of all pods together vary over time. Incidents are not
  * removed first, because the failures of one client's sticky session look like an incident and must be measured.
  */
-export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number =>
-  selectSignificantDispersion(groupCountsForEachWindowLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
+export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number => {
+  const asOneGroup = (blocks: readonly CellGroup[]): readonly CellGroup[] => [blocks.map(mergePodCounts)];
+  return selectSignificantDispersion(cutIntoBlocksOfEachLength(intervals).map(asOneGroup));
+};
 
 const mergePodCounts = (group: CellGroup): PodBlockCounts => ({ pod: '', ...sumRequestCounts(group) });
 
 // --- Time blocks ------------------------------------------------------------------
 
-const groupCountsForEachWindowLength = (intervals: readonly PodInterval[]): readonly (readonly CellGroup[])[] => {
+/** Returns the history's blocks once for each length, shortest first. No block is shorter than a scrape interval. */
+const cutIntoBlocksOfEachLength = (intervals: readonly PodInterval[]): readonly (readonly CellGroup[])[] => {
   const scrapeMs = computeMedianScrapeInterval(intervals);
-  return [...new Set(BLOCK_LENGTHS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) =>
-    groupPodCountsByTimeWindow(intervals, ms),
-  );
+  return [...new Set(BLOCK_LENGTHS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) => cutIntoBlocks(intervals, ms));
 };
 
 /**
  * Groups each pod's counts into time windows of length `ms`. A scrape interval belongs to the window that contains its
  * midpoint, and is skipped if it is longer than two windows.
  */
-const groupPodCountsByTimeWindow = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
+const cutIntoBlocks = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
   const usable = intervals.filter(({ from, to, requests }) => requests > 0 && to - from <= 2 * ms);
   const blocks = [...Map.groupBy(usable, ({ from, to }) => Math.floor((from + to) / 2 / ms))].sort(([a], [b]) => a - b);
   return blocks.map(([, block]) =>
@@ -117,10 +121,10 @@ const groupPodCountsByTimeWindow = (intervals: readonly PodInterval[], ms: Ms): 
 };
 
 /**
- * Groups neighbouring time windows for comparison. Comparing neighbours reveals bursts of failures, but is hardly
- * affected by a slow or lasting change of the error rate.
+ * Returns groups of consecutive blocks, in which each cell is one block's sum over all pods. Comparing neighbours
+ * reveals bursts of failures, but is hardly affected by a slow or lasting change of the error rate.
  */
-const groupNeighbouringTimeWindows = (groups: readonly CellGroup[]): readonly CellGroup[] => [
+const groupNeighbouringBlocks = (groups: readonly CellGroup[]): readonly CellGroup[] => [
   ...Map.groupBy(groups.map(mergePodCounts), (_, index) => Math.floor(index / NEIGHBOUR_BLOCK_COUNT)).values(),
 ];
 
@@ -140,8 +144,8 @@ export interface DispersionEstimate {
 }
 
 /**
- * Selects the dispersion factor (phi) from estimates over increasingly long time windows. Longer windows give noisier
- * estimates, so each one is only accepted if it is significantly above the result so far.
+ * Returns the largest significant dispersion factor (phi), or 1. Each candidate is the same history, grouped in longer
+ * blocks than the one before. Those give a noisier estimate, so it must be significantly above the result so far.
  */
 const selectSignificantDispersion = (
   candidates: readonly (readonly CellGroup[])[],
@@ -170,7 +174,9 @@ export const EMPTY_DISPERSION_SUMS = { failures: 0, squaredDeviation: 0, expecte
 
 /**
  * Adds how far a group's failures are from a split in proportion to its requests, as a sum of squares. It also adds the
- * mean and the variance that this sum has by chance, which are those of a multinomial distribution.
+ * mean and the variance of this sum for independent failures, whose split is multinomial with the shares of requests.
+ *
+ * Two equally busy pods with 4 and 0 failures give 2² + 2² = 8, where chance gives 4 × (1 - 1/2) = 2. Phi is then 4.
  */
 export const addFailureSplit = (sums: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
   const { requests, failures } = sumRequestCounts(group);
@@ -190,6 +196,7 @@ export const addFailureSplit = (sums: DispersionSums, group: readonly RequestCou
   };
 };
 
+/** Divides the observed squared deviation by the one that chance explains. Returns 1 if nothing could be compared. */
 export const toDispersionEstimate = (sums: DispersionSums): DispersionEstimate => {
   const { squaredDeviation, expectedDeviation, variance } = sums;
   if (expectedDeviation <= 0) return { value: 1, standardError: 0 };
@@ -230,7 +237,8 @@ const estimateLastingPodDifferences = (blocks: readonly CellGroup[], dispersion:
   const { value, standardError } = estimateDispersionFromFailureSplit([group]);
   if (value <= dispersion * (1 + MIN_STANDARD_ERRORS * standardError)) return null;
 
-  // Pods whose ratios have variance v add about v times `squaredExpected` to the squared deviation.
+  // This is the method of moments. The squared deviation is `value` times `deviationByChance`, of which bursts explain
+  // `dispersion` times. Pods whose ratios have variance v add about v times `squaredExpected`, which is solved for v.
   const totalFailures = sumBy(pods, ({ failures }) => failures);
   const squaredExpected = sumBy(pods, ({ expected }) => expected ** 2);
   const deviationByChance = totalFailures - squaredExpected / totalFailures;

@@ -19,8 +19,9 @@ export interface PodScrapeCounts extends RequestCounts {
 }
 
 /**
- * The three comparisons that estimate the burst size. Pods are compared within short and within long time windows.
- * Neighbouring short windows are also compared with each other, which works for a single pod too.
+ * The three comparisons that estimate the burst size, in the order of the saved `groupings`. Time is cut into blocks,
+ * and a window has `blocks` of them. The first two compare the pods within a short and within a long window. The third
+ * compares the blocks of a window with each other, which works for a single pod too.
  */
 const DISPERSION_VIEWS = [
   { blocks: 1, by: 'pod' },
@@ -46,11 +47,7 @@ const MIN_BURSTS_FOR_ESTIMATE = 4;
  * within a single time window reveal little.
  */
 const MAX_TRUSTED_STANDARD_ERROR = 0.25;
-/**
- * Thresholds for the dispersion estimate, in standard errors. The estimate from short time windows counts only if it
- * exceeds 1 by `seen`. It is then raised by `margin`, in case it is too low. The estimate from long windows replaces it
- * if it is higher by `longer`.
- */
+/** These margins are in standard errors. Their false positives are measured, not proved (test/bench/analysis.md). */
 const STANDARD_ERROR_FACTORS = { seen: 1, longer: 2, margin: 0.5 } as const;
 
 const EMPTY_VIEW: DispersionView = { sums: EMPTY_DISPERSION_SUMS, windowIndex: 0, currentWindow: [] };
@@ -62,6 +59,7 @@ export const createDispersionState = ({ dispersion }: Calibration): Overdispersi
   testedBursts: 0,
 });
 
+/** Adds to the sums behind the subject's mean burst size. Each pod's scrape with any failures counts as one burst. */
 export const recordFailureBurstsOfTestedVersion = (
   before: Overdispersion,
   counts: readonly PodScrapeCounts[],
@@ -87,7 +85,10 @@ export const addReferenceCountsToDispersionEstimate = (
   return { ...overdispersion, groupings };
 };
 
-/** Collects counts by pod or by block in a view's current time window. A finished window is added to its sums. */
+/**
+ * Returns the view with the counts added to the cells of its current window. A cell is a pod or a block. The first
+ * scrape of a later window closes the current one, whose split of failures is then added to the view's sums.
+ */
 const addCountsToDispersionWindows = (
   view: DispersionView,
   { blocks: blocksPerWindow, by }: (typeof DISPERSION_VIEWS)[number],
@@ -131,7 +132,11 @@ export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): O
   })),
 });
 
-/** Picks the dispersion factor from the estimates over short and long time windows, by `STANDARD_ERROR_FACTORS`. */
+/**
+ * Returns the dispersion factor that the estimates show, or 1. The estimate from short windows counts only if it
+ * exceeds 1 by `seen` standard errors. It is then raised by `margin` of them, in case it is too low. The estimate from
+ * long windows replaces it if it is higher by `longer` standard errors.
+ */
 const selectDispersion = (short: DispersionEstimate, long: DispersionEstimate): number => {
   const { seen, margin, longer } = STANDARD_ERROR_FACTORS;
   const areBurstsSeen = short.value > 1 + seen * short.standardError;
@@ -140,18 +145,23 @@ const selectDispersion = (short: DispersionEstimate, long: DispersionEstimate): 
   return isLongHigher ? long.value : shortPhi;
 };
 
+const hasNoFailureInCurrentWindow = ({ currentWindow }: DispersionView): boolean =>
+  currentWindow.every(([, { failures }]) => failures === 0);
+
 const countHistoryFailures = ({ history }: Calibration): number =>
   history === null ? 0 : (history.durationMs / 1_000) * history.requestsPerSecond * history.failureRatio;
 
 /**
  * Estimates the dispersion factor (phi) from the reference version, which is usually stable. Both its history and this
- * rollout are used. `confidence` ranges from 0 to 1.
+ * rollout are used. `confidence` is a heuristic weight from 0 to 1: the bursts seen, as a share of those needed. The
+ * rollout's part of it is capped by how precise its estimate is. Twice the trusted standard error gives at most 1/4.
  */
 const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration: Calibration) => {
   const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
     groupings.map(({ sums, currentWindow }) => addWindowToSums(sums, currentWindow));
   // Pods cannot be compared if most failures fell into windows with only one pod.
-  const shortSums = shortByPod.failures < byTime.failures / 2 ? byTime : shortByPod;
+  const canComparePods = shortByPod.failures >= byTime.failures / 2;
+  const shortSums = canComparePods ? shortByPod : byTime;
   const shortEstimate = toDispersionEstimate(shortSums);
   const dispersion = Math.max(calibration.dispersion, selectDispersion(shortEstimate, toDispersionEstimate(longByPod)));
 
@@ -172,9 +182,8 @@ const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration:
 export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
   const { dispersion, confidence } = estimateReferenceDispersion(overdispersion, calibration);
   const meanCanaryBurst = overdispersion.testedFailures / Math.max(1, overdispersion.testedBursts);
-  const hasStableNeverFailed =
-    confidence === 0 &&
-    overdispersion.groupings.every(({ currentWindow }) => currentWindow.every(([, { failures }]) => failures === 0));
+  // Any failure raises the confidence above 0, unless its window had nothing to compare it with.
+  const hasStableNeverFailed = confidence === 0 && overdispersion.groupings.every(hasNoFailureInCurrentWindow);
   const isCanaryOutage = hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE;
   const assumedPhi = isCanaryOutage ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
   return dispersion + (1 - confidence) * Math.max(0, assumedPhi - dispersion);

@@ -13,10 +13,12 @@ export const getRecurringIncidentMs = ({ analysis }: Plan): Ms =>
 
 /** A symptom is present while it is above this multiple of its usual level. */
 const RAISED_FACTOR = 1.5;
+const WINDOWS_PER_INCIDENT = 3;
 
 /**
  * Says whether a symptom in the service's newest scrapes has outlasted the recurring incidents, may still end like one,
- * or has ended. `usualLevel` is its healthy level for each request.
+ * or has ended. It has outlasted them if there are none, or if it was raised in every window as far back as one could
+ * reach. `usualLevel` is its healthy count for each request, such as 0.01 for an error rate of 1%.
  */
 export const compareWithRecurringIncidents = (
   plan: Plan,
@@ -28,8 +30,8 @@ export const compareWithRecurringIncidents = (
   if (incidentMs === 0) return 'lasts-longer';
   const readings = Object.values(recentScrapes?.readings ?? {}).flat();
   const newestAt = Math.max(0, ...readings.map(({ to }) => to));
-  // Each window has one scrape of every pod.
-  const windowMs = Math.max(plan.timings.counterIntervalMs, incidentMs / 3);
+  // A window must be long enough to hold one scrape of every pod.
+  const windowMs = Math.max(plan.timings.counterIntervalMs, incidentMs / WINDOWS_PER_INCIDENT);
   const wasRaised = (agoMs: Ms): boolean => {
     const end = newestAt - agoMs;
     const counts = sumScrapeReadings(readings.filter(({ to }) => to > end - windowMs && to <= end));

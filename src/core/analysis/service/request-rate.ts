@@ -25,22 +25,28 @@ const sumRequestsByMinute = (intervals: readonly PodInterval[]): readonly number
   });
 };
 
-/** Sums the request rates in the last scrape of each pod that is still scraped. */
+/**
+ * Returns the request rate of all pods, one scrape interval before the history ends. Pods are scraped at different
+ * times, so only some of them have reported on a later moment.
+ */
 export const measureLatestRequestsPerSecond = (intervals: readonly PodInterval[]): number => {
   const since = findHistoryEnd(intervals) - computeMedianScrapeInterval(intervals);
   const latest = intervals.filter(({ from, to }) => from <= since && to > since);
   return sumBy(latest, ({ requests, from, to }) => (1_000 * requests) / (to - from));
 };
 
-/** Returns null if the history is too short or has no requests. */
+/**
+ * Returns stable's requests in its last minutes, or null if the history is too short or has no requests. `dispersion`
+ * is the variance of the requests per minute, as a multiple of what random (Poisson) arrivals would have.
+ */
 export const measureRecentRequestRate = (
   intervals: readonly PodInterval[],
 ): NonNullable<Calibration['traffic']> | null => {
   const minutes = sumRequestsByMinute(intervals);
   const total = sumBy(minutes, (requests) => requests);
   if (minutes.length < MIN_BLOCKS || total === 0) return null;
-  // Differences between neighbouring minutes measure the variance without the daily curve. For Poisson arrivals, their
-  // mean square is twice the mean count.
+  // Von Neumann's mean square successive difference measures the variance without the daily curve. For Poisson
+  // arrivals, it is twice the mean count.
   const differences = minutes.slice(1).map((requests, index) => requests - (minutes[index] ?? 0));
   const meanSquare = sumBy(differences, (difference) => difference ** 2) / differences.length;
   const meanCount = total / minutes.length;

@@ -10,10 +10,15 @@ import { scoreHigherRate, toFailureRate } from '../statistics/poisson.ts';
 import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
 
 /**
- * A sick pod fails `factor` times as often as the others, with a log-likelihood ratio of `logOdds`. It does so in each of
- * `parts` parts of at least `ms`, because a burst of failures may hit any pod.
+ * A sick pod fails `factor` times as often as the others, with a log-likelihood ratio of `logOdds`. Each part of its
+ * time has at least `minShareInPart` of its overall error rate.
  */
-const SICK_POD = { factor: 4, logOdds: Math.log(1000), parts: 3, ms: 40_000 } as const;
+const FAILING_POD = { factor: 4, logOdds: Math.log(1000), minShareInPart: 1 / 4 } as const;
+
+/** A pod must be seen for `minMs`, and be sick in each of `parts` parts of that time. A burst may hit any pod. */
+const OBSERVATION = { minMs: 40_000, parts: 3 } as const;
+/** A scrape that is early by up to this share of a part still belongs to that part. */
+const EARLY_SCRAPE_ALLOWANCE = 0.01;
 
 /**
  * A slow pod takes `factor` times as long as each other pod, over at least `requests` requests in each part. A slower
@@ -28,15 +33,16 @@ interface Suspect {
   readonly others: readonly RequestCounts[];
 }
 
-/** Returns the error rate, or the mean latency for a latency metric. */
+/** Returns the error rate, or the mean latency for a latency metric, whose `failures` hold the summed latency. */
 const computeLevel = ({ requests, failures }: RequestCounts): number => (requests > 0 ? failures / requests : 0);
 
 const keepsFailing = ({ own, parts, others }: Suspect): boolean => {
-  const logOdds = scoreHigherRate(toFailureRate(own), toFailureRate(sumRequestCounts(others)), SICK_POD.factor);
-  const minRatioOfPart = computeFailureRatio(own) / SICK_POD.factor;
-  return logOdds >= SICK_POD.logOdds && parts.every((part) => computeFailureRatio(part) >= minRatioOfPart);
+  const logOdds = scoreHigherRate(toFailureRate(own), toFailureRate(sumRequestCounts(others)), FAILING_POD.factor);
+  const minRatioOfPart = computeFailureRatio(own) * FAILING_POD.minShareInPart;
+  return logOdds >= FAILING_POD.logOdds && parts.every((part) => computeFailureRatio(part) >= minRatioOfPart);
 };
 
+/** True if the pod is far slower than the slowest other pod in every part, by enough milliseconds to matter. */
 const staysSlow = (spec: PlannedLatency, { own, parts, others }: Suspect): boolean => {
   // Of only two pods, the faster one may be the sick one, because a failure takes no time.
   if (others.length < 2) return false;
@@ -53,10 +59,11 @@ const staysSlow = (spec: PlannedLatency, { own, parts, others }: Suspect): boole
 const sumConsecutiveParts = (intervals: readonly PodInterval[]): readonly RequestCounts[] | null => {
   const start = intervals[0]?.from ?? 0;
   const durationMs = (intervals.at(-1)?.to ?? 0) - start;
-  if (durationMs < SICK_POD.ms) return null;
-  // The 0.01 keeps a slightly early scrape in its part.
-  const parts = Map.groupBy(intervals, ({ from }) => Math.floor((SICK_POD.parts * (from - start)) / durationMs + 0.01));
-  return parts.size < SICK_POD.parts ? null : [...parts.values()].map(sumRequestCounts);
+  if (durationMs < OBSERVATION.minMs) return null;
+  const parts = Map.groupBy(intervals, ({ from }) =>
+    Math.floor((OBSERVATION.parts * (from - start)) / durationMs + EARLY_SCRAPE_ALLOWANCE),
+  );
+  return parts.size < OBSERVATION.parts ? null : [...parts.values()].map(sumRequestCounts);
 };
 
 /**

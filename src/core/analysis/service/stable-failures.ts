@@ -21,6 +21,7 @@ export const checkStableFailures = (where: string, history: Sample | null, repor
   if (history?.kind !== 'counters') return;
   const { requests, failures } = sumCounterSample(history);
   if (Math.max(requests, failures) < MIN_REQUESTS_FOR_CHECK || failures < NEARLY_ALL_RATIO * requests) return;
+  // The counts are taken as equal while either is nearly all of the other.
   const hasMoreFailuresThanRequests = failures > requests / NEARLY_ALL_RATIO;
   const numbers = hasMoreFailuresThanRequests
     ? `more failures (${formatCount(failures)}) than requests (${formatCount(requests)})`
@@ -43,5 +44,6 @@ const sumCounterSample = ({ requests, failures }: Extract<Sample, { kind: 'count
   return { requests: sumSeries(requests), failures: sumSeries(failures) };
 };
 
+/** Sums a counter's rises between consecutive points. A reset adds nothing, so 5, 8, 2, 6 gives 7. */
 export const sumCounterIncreases = (points: Series['points']): number =>
   points.reduce((sum, [, value], index) => sum + Math.max(0, value - (points[index - 1]?.[1] ?? value)), 0);

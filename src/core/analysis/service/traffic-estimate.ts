@@ -55,19 +55,23 @@ export const checkTrafficIsSufficient = (
   report('metrics-low-traffic', { ...loadAdvice, where, message: shortage.message, advice, failsHealthyRelease: true });
 };
 
+/** Says how long stable had no users, and how long the rollout would run before it gives up waiting for them. */
 const describeMissingUsers = ({ durationMs, trialScrapes }: IdlePeriod, spec: PlanSpec): string => {
   const { steps, analysis, noDataTimeoutMs } = spec;
   // With `min-requests`, the first weight waits for requests. Otherwise the last one does, unless the canary has
   // no series, which ends the rollout sooner.
-  const stepCount = analysis.isMinRequestsPerStep ? steps.findIndex(({ weight }) => weight > 0) + 1 : steps.length;
-  const totalMs = noDataTimeoutMs + sumBy(steps.slice(0, stepCount), ({ intervalMs }) => intervalMs);
+  const waitingStep = analysis.isMinRequestsPerStep ? steps.findIndex(({ weight }) => weight > 0) : steps.length - 1;
+  const totalMs = noDataTimeoutMs + sumBy(steps.slice(0, waitingStep + 1), ({ intervalMs }) => intervalMs);
   const periodMs = durationMs < MIN_HISTORY_MS ? durationMs : Math.round(durationMs / MINUTE) * MINUTE;
   const trials =
     trialScrapes === 0 ? '' : ` (${formatCount(trialScrapes)} requests look like this action's own scrapes)`;
   return `Stable had no users in the last ${formatDuration(periodMs)}${trials}. Unless users arrive, the release is rolled back as \`metric-no-data\` within about ${formatDuration(totalMs)}.`;
 };
 
-/** The advice includes `on-no-data: ignore`, because generated requests do not count for the metrics. */
+/**
+ * Advises generating requests with `load`, with the YAML to add if the plan has none. The metrics also need
+ * `on-no-data: ignore`, because generated requests do not count for them.
+ */
 const buildGeneratedLoadAdvice = ({ load, metrics }: PlanSpec): Advice => {
   if (load !== undefined)
     return {
@@ -81,7 +85,10 @@ const buildGeneratedLoadAdvice = ({ load, metrics }: PlanSpec): Advice => {
   return { advice: `${NO_USERS_ADVICE}:`, snippet: toYamlSnippet(...lines) };
 };
 
-/** Returns null if all steps together get `min-requests`. `requestsPerMs` is the rate of both versions. */
+/**
+ * Describes a rollout whose steps and final wait together cannot get `min-requests`, or returns null. `requestsPerMs`
+ * is the rate of both versions.
+ */
 const describeRolloutShortage = (requestsPerMs: number, { steps, noDataTimeoutMs, analysis }: PlanSpec) => {
   const { minRequests } = analysis;
   const requestsInSteps = sumBy(steps, ({ weight, intervalMs }) => estimateRequests(requestsPerMs, weight, intervalMs));
@@ -89,6 +96,7 @@ const describeRolloutShortage = (requestsPerMs: number, { steps, noDataTimeoutMs
   const expected = Math.floor(requestsInSteps + requestsWhileWaiting);
   if (expected >= minRequests) return null;
 
+  // Requests grow in proportion to the intervals, so half of the needed requests call for twice the longest interval.
   const longestIntervalMs = Math.max(...steps.map(({ intervalMs }) => intervalMs));
   const sufficientMinutes = Math.ceil((longestIntervalMs * minRequests) / requestsInSteps / MINUTE);
   const isBearable = sufficientMinutes * MINUTE * steps.length <= MAX_SUGGESTED_DURATION_MS;
@@ -120,6 +128,7 @@ const describeStepShortage = (requestsPerMs: number, { steps, noDataTimeoutMs, a
   return { message, advice: fixes.join(', or ') };
 };
 
+/** Returns the canary's expected requests in `ms`. `weight` is in basis points. */
 const estimateRequests = (requestsPerMs: number, weight: number, ms: Ms): number =>
   (requestsPerMs * weight * ms) / ALL_TRAFFIC;
 

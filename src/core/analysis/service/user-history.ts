@@ -23,9 +23,14 @@ const MAX_SHORT_WINDOW_SHARE = 0.01;
  * if the app does not count scrapes.
  */
 const BUSY_REQUESTS_PER_SCRAPE = 10;
+/** Scrapes that are more frequent than this are only subtracted if the history shows them. */
+const MIN_ASSUMED_SCRAPE_INTERVAL_MS: Ms = 5_000;
+/** The mean requests per scrape, without probes, may differ this much from 1 and still be only the scrapes. */
+const MAX_MEAN_DEVIATION = 0.1;
 
 /** A little less than a minute, so that four scrapes of 15 s make one window even if the last is early. */
 export const IDLE_WINDOW_MS: Ms = 55_000;
+/** The history shows what the app counts only if more than this share of its windows has few or no users. */
 const MIN_IDLE_WINDOW_SHARE = 0.25;
 
 const withZeroValues = <AnySeries extends Series>(series: AnySeries): AnySeries => ({
@@ -80,7 +85,8 @@ export const withoutStartupProbes = (probes: readonly CountedProbe[]): readonly 
 
 /**
  * True if the pods almost always counted at least as many requests as the expected health probes. An app that falls
- * below that number cannot be counting its probes.
+ * below that number cannot be counting its probes. Each scrape is expected to add `requestsPerScrape` more. Single
+ * scrape intervals and longer windows are both tested.
  */
 export const doRequestsAlwaysCoverProbes = (
   intervals: readonly PodInterval[],
@@ -118,7 +124,10 @@ export const selectProbesCountedByApp = (
 /** With this multiple of the probes' requests, the users alone would cover the probes in every window. */
 const BUSY_MULTIPLE_OF_PROBES = 3;
 
-/** True if the app has probes but no route labels, and the history cannot show whether it counts the probes. */
+/**
+ * True if the app has probes but no route labels, and too many users for its history to show whether it counts the
+ * probes. That takes quiet windows. An inferred probe is left out, because the history has already shown it.
+ */
 export const areProbesHiddenByUsers = (history: Sample | null, signals: Signals): boolean => {
   const probes = withoutStartupProbes(signals.probes).filter(({ route, isInferred }) => route === null && !isInferred);
   if (probes.length === 0 || signals.routeLabels.length > 0) return false;
@@ -132,9 +141,11 @@ export const areProbesHiddenByUsers = (history: Sample | null, signals: Signals)
 };
 
 /**
- * Detects whether an app without route labels counts its metrics scrapes as requests. With only a few user requests per
- * scrape, the history cannot show this. Scrapes are then assumed not to be counted, because subtracting them could
- * remove real user requests. With a `route`, only that route's requests are examined.
+ * Detects whether an app counts its metrics scrapes as requests. With a `route`, only that route is examined.
+ *
+ * They are not counted if the pods had fewer requests than probes and scrapes, and counted if they had just that many.
+ * With more, the history cannot tell. A busy app is then assumed to count them, and a quiet one is not, because
+ * subtracting them could remove its real user requests. Without a history, the answer is `maybe`.
  */
 export const detectWhetherScrapesAreCounted = (
   history: Sample | null,
@@ -155,7 +166,7 @@ export const detectWhetherScrapesAreCounted = (
     requests - sumBy(probes, ({ intervalMs }) => ms / intervalMs);
   const meanPerScrape =
     sumBy(intervals, ({ from, to, requests }) => withoutProbes(requests, to - from)) / intervals.length;
-  if (Math.abs(meanPerScrape - 1) < 0.1) return { scrapeCounting: 'counted' };
+  if (Math.abs(meanPerScrape - 1) < MAX_MEAN_DEVIATION) return { scrapeCounting: 'counted' };
   // One burst, such as a few requests by hand, spoils the mean, but leaves the other windows with nothing but scrapes.
   const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
   const hasOnlyScrapes = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
@@ -163,7 +174,7 @@ export const detectWhetherScrapesAreCounted = (
   if (windows.filter(hasOnlyScrapes).length > MIN_IDLE_WINDOW_SHARE * windows.length)
     return { scrapeCounting: 'counted' };
 
-  const areScrapesInfrequent = intervals.every(({ from, to }) => to - from >= 5_000);
+  const areScrapesInfrequent = intervals.every(({ from, to }) => to - from >= MIN_ASSUMED_SCRAPE_INTERVAL_MS);
   const isBusy = meanPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent;
   return isBusy ? { scrapeCounting: 'counted', areScrapesAssumed: true } : { scrapeCounting: 'not-counted' };
 };
@@ -171,8 +182,9 @@ export const detectWhetherScrapesAreCounted = (
 const getTotalIncrease = ({ points }: Series): number => (points.at(-1)?.[1] ?? 0) - (points[0]?.[1] ?? 0);
 
 /**
- * Estimates how many of the requests between each point and the previous one were health probes. The result is keyed by
- * the point's time.
+ * Estimates how many of the requests between each point and the previous one were health probes or scrapes, keyed by
+ * the point's time. These are the whole requests that were due, but never more than the counter rose. The rest is
+ * carried over, so a probe every 10 s gives 1 and 2 in turn if scrapes are 15 s apart.
  */
 const estimateHealthProbesPerScrape = (
   { points }: Series,
@@ -180,7 +192,7 @@ const estimateHealthProbesPerScrape = (
   requestsPerScrape: number,
 ): ReadonlyMap<Ms, number> => {
   const probesByTime = new Map<Ms, number>();
-  // Probes that were due but not counted are expected in the next interval, up to two of each.
+  // One run of each probe is taken to be due at the start. At most two of each are carried over.
   let overdue = probes.length;
   for (const [index, [at, value]] of points.entries()) {
     const previous = points[index - 1];
@@ -227,7 +239,7 @@ const subtractProbesOfRoute = (sample: Sample, signals: Signals, route: string |
   );
 };
 
-/** Reduces stable's history to user requests. */
+/** Reduces stable's history to user requests. Probe routes are zeroed, and probes on other routes are subtracted. */
 export const withoutProbesInHistory = (history: Sample, signals: Signals | undefined): Sample => {
   if (!isPresetCheckEnabled(signals, 'exclude-probes')) return history;
   let sample = mapSampleSeries(withAppPodNames(history, signals), (series) =>

@@ -29,24 +29,27 @@ const shiftShare = (share: number, requests: number, standardErrors: number): nu
 };
 
 /**
- * Returns the range in which the query's value would lie with unlimited requests. With too few requests, both ends are
- * NaN, which is beyond no threshold.
+ * Returns a confidence interval for the query's value, `standardErrors` wide on each side. With too few requests, both
+ * ends are NaN, which is beyond no threshold.
  */
 const estimateValueRange = (formula: QueryFormula, counts: RouteCounts, standardErrors: number) => {
   const requests = sumOverRoutes(counts, REQUESTS_KEY);
   if (requests < MIN_REQUESTS) return { low: Number.NaN, high: Number.NaN };
   const shiftStatistic = (shift: number): number => {
+    // The share of requests below a quantile is binomial, so the quantile's rank is shifted like any share.
     if (formula.statistic === 'quantile')
       return computeHistogramQuantile(counts, shiftShare(formula.rank ?? 1, requests, shift));
     const statistic = computeStatistic(formula, counts);
-    // The standard deviation of latency is taken to equal its mean.
+    // Latency's standard deviation is taken to equal its mean, so the log of the mean has a standard error of 1/√n.
     if (formula.statistic === 'mean') return statistic * Math.exp(shift / Math.sqrt(requests));
     return shiftShare(statistic, requests, shift);
   };
+  // A query such as `1 - error ratio` swaps the ends.
   const ends = [-standardErrors, standardErrors].map((shift) => scaleStatistic(formula, shiftStatistic(shift)));
   return { low: Math.min(...ends), high: Math.max(...ends) };
 };
 
+/** True if `max-increase` or `max-decrease` is breached even between the nearest ends of both versions' intervals. */
 const isCertainlyBeyondReference = (gate: RecognisedGate, counts: ComparedCounts): boolean => {
   const subject = estimateValueRange(gate.formula, counts.subject, STANDARD_ERRORS_PER_VERSION);
   const reference = estimateValueRange(gate.formula, counts.reference, STANDARD_ERRORS_PER_VERSION);
@@ -54,6 +57,7 @@ const isCertainlyBeyondReference = (gate: RecognisedGate, counts: ComparedCounts
   return gate.maxDecrease !== undefined && subject.high < reference.low * (1 - gate.maxDecrease);
 };
 
+/** True if the subject's whole confidence interval is beyond one of the gate's thresholds. */
 export const isBreachCertain = (gate: RecognisedGate, counts: ComparedCounts): boolean => {
   const { low, high } = estimateValueRange(gate.formula, counts.subject, STANDARD_ERRORS);
   if (gate.max !== null && low > gate.max) return true;

@@ -3,7 +3,7 @@
 import type { MetricState } from '../../../base/model/metric.ts';
 import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
 import type { PlannedQuery } from '../../../base/model/planned-metric.ts';
-import { getQueryScope } from '../../../base/model/query-value.ts';
+import { getQueryScope, type QueryScope } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { getOtherVersion, type Ms } from '../../../base/util/units.ts';
@@ -21,6 +21,7 @@ import {
   checkThresholds,
   explainBreachCausedByOldVersion,
   hasNonZeroWeight,
+  type ThresholdResult,
 } from './threshold.ts';
 import { computeReferenceScale } from './totals.ts';
 
@@ -43,8 +44,8 @@ const selectSampleToAnalyse = (
 };
 
 /**
- * With `on-no-data: ignore`, a query may return nothing while all is well, as an alert does. Its earlier failure is
- * then over.
+ * Marks the metric as having no data. With `on-no-data: ignore`, a query may return nothing while all is well, as an
+ * alert does. A hold for its earlier failure is then lifted.
  */
 const recordMissingValue = (
   rollout: Rollout,
@@ -58,7 +59,30 @@ const recordMissingValue = (
   return { ...withoutData, lastValues: { canary: null, stable: null }, verdict: buildVerdict('pending', reason) };
 };
 
-/** Checks one poll's value against the thresholds, and returns the metric with its new verdict or its lack of data. */
+/** Checks a value against its thresholds, allowing for a version with less traffic, time or pods than they assume. */
+const checkScaledThresholds = (
+  rollout: Rollout,
+  spec: PlannedQuery,
+  { value, referenceValue }: { readonly value: number; readonly referenceValue: number | null },
+  isRangeShortened: boolean,
+  now: Ms,
+): ThresholdResult => {
+  const limits = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now) ? { ...spec, min: null } : spec;
+  const comparedQuery = hasRelativeThreshold(spec) && !spec.isSameForBothVersions ? parseMetricPromql(spec) : null;
+  const scale = computeReferenceScale(rollout, spec.name, comparedQuery, value, referenceValue ?? 0);
+  return checkThresholds(limits, value, referenceValue, getVersionUnderTest(rollout), scale);
+};
+
+/** A query that is the same for both versions is shown for both, unless none of its series is the canary's. */
+const assignSharedValue = (scope: QueryScope, value: number): MetricState['lastValues'] => ({
+  canary: scope === 'without-canary' ? null : value,
+  stable: value,
+});
+
+/**
+ * Checks one poll's value against the thresholds, and returns the metric with its new verdict or its lack of data. A
+ * failure reads like "canary value 0.9 exceeds the threshold of 0.5".
+ */
 export const recordQueryMeasurement = (
   rollout: Rollout,
   metric: MetricState,
@@ -71,7 +95,8 @@ export const recordQueryMeasurement = (
   const hasOtherTraffic = hasNonZeroWeight(rollout, other);
   const reference = preferShortenedRangeSample(getSample(other));
   const referenceValue = reference?.kind === 'value' && hasOtherTraffic ? reference.value : null;
-  const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
+  const fullRangeSample = getSample(subject);
+  const sample = selectSampleToAnalyse(spec, fullRangeSample, referenceValue);
   if (sample?.kind !== 'value') {
     const reason = describeUnusableSample(sample, subject) ?? `no value for ${subject}`;
     return recordMissingValue(rollout, metric, spec, reason, now);
@@ -82,14 +107,11 @@ export const recordQueryMeasurement = (
   const lastValues =
     scope === 'per-version'
       ? { ...metric.lastValues, [subject]: value, [other]: referenceValue }
-      : { canary: scope === 'without-canary' ? null : value, stable: value };
+      : assignSharedValue(scope, value);
   const recordNoData = (reason: string) => markMetricWithoutData(rollout, { ...metric, lastValues }, reason, now);
 
-  const isRangeShortened = sample !== getSample(subject);
-  const limits = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now) ? { ...spec, min: null } : spec;
-  const comparedQuery = hasRelativeThreshold(spec) && !spec.isSameForBothVersions ? parseMetricPromql(spec) : null;
-  const scale = computeReferenceScale(rollout, spec.name, comparedQuery, value, referenceValue ?? 0);
-  const result = checkThresholds(limits, value, referenceValue, subject, scale);
+  const isRangeShortened = sample !== fullRangeSample;
+  const result = checkScaledThresholds(rollout, spec, { value, referenceValue }, isRangeShortened, now);
   // Only the absolute thresholds apply to a version with all traffic, and to the updated stable without a reference.
   if (result.kind === 'unknown' && subject === 'canary' && hasOtherTraffic)
     return recordNoData(describeMissingReference(spec, referenceValue));

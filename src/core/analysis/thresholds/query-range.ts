@@ -17,12 +17,13 @@ import {
 } from '../../../base/promql/ranges.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
+import { SCRAPES_PER_FULL_WINDOW } from './query-windows.ts';
 import { classifyTotal } from './totals.ts';
 
 export const parseMetricPromql = (spec: PlannedQuery): Expression | null =>
   isPromqlMetric(spec) ? parsePromql(spec.query) : null;
 
-/** True for a total that is only compared with stable's. It is scaled to the weight, so it must cover no other weight. */
+/** True for a total that is only compared with stable's. It is scaled to one weight, so it must cover no other. */
 export const isRelativeTotal = (spec: PlannedQuery): boolean =>
   spec.min === null && spec.max === null && classifyTotal(parseMetricPromql(spec)) !== null;
 
@@ -30,6 +31,7 @@ export const isRelativeTotal = (spec: PlannedQuery): boolean =>
 export const isScaledByPods = (spec: PlannedMetric): boolean =>
   spec.kind === 'measured' && hasRelativeThreshold(spec) && classifyTotal(parseMetricPromql(spec)) !== null;
 
+/** Lists the ranges such as `[5m]` on a version's own series. `[{{window}}]` has a duration of 0, and is left out. */
 const listFixedRanges = (spec: PlannedQuery): readonly RangeSelector[] =>
   listCanaryOrStableRangeSelectors(parseMetricPromql(spec)).filter(({ durationMs }) => durationMs > 0);
 
@@ -38,11 +40,15 @@ const findEarliestQueryRangeStart = (rollout: Rollout, spec: PlannedQuery, versi
   const { plan, stage, record, analysis } = rollout;
   const expression = parseMetricPromql(spec);
   const rangeSelectors = listFixedRanges(spec);
+  // `rate(x[1m]) - rate(x[30m])` would be constant if both ranges were cut to the same length.
   if (comparesDifferentRanges(expression)) return null;
-  if (isRelativeTotal(spec) && plan.controller === undefined) return stage.verifiedAt;
+  const isWeightSetByAction = plan.controller === undefined;
+  const currentWeightSince = stage.verifiedAt;
+  if (isRelativeTotal(spec) && isWeightSetByAction) return currentWeightSince;
   // Earlier series of the canary belong to a control or to another release.
   if (version === 'canary') return findLastControlEnd(analysis) ?? record.startedAt;
   const isStableUpdated = getVersionUnderTest(rollout) === 'stable';
+  // The old version's terminating pods still export their gauges, so a later start excludes them only from counters.
   if (isStableUpdated) return rangeSelectors.every(isCounterRange) ? stage.since : null;
   // An average that the canary is compared with must not include an incident from before the canary existed.
   return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? record.startedAt : null;
@@ -50,7 +56,7 @@ const findEarliestQueryRangeStart = (rollout: Rollout, spec: PlannedQuery, versi
 
 /**
  * Shortens a version's query ranges so that they start where the analysed period begins, keeping the placeholders.
- * Returns null if no range reaches further back.
+ * Returns null if no range reaches further back. After 40 s, `x[5m]` becomes `x[40s]`, and `x[260s]` is cut off.
  */
 export const shortenQueryRanges = (
   rollout: Rollout,
@@ -76,9 +82,10 @@ export const shortenQueryRanges = (
 };
 
 /**
- * True if a `rate` or `increase` query is below `min` for a harmless reason. Either the version had traffic for only
- * part of the query's range, or the updated stable has only part of the traffic so far. `isShortened` is true if the
- * query's range was cut to the analysed period.
+ * True if a query that grows with the traffic is below `min`, but reaches the part of it that can be expected so far.
+ * For the canary's `rate`, that is the share of the range in which it has data. For the updated stable, it is the share
+ * of the range since the stage began, times its share of the traffic: with half of each, 25 meets `min: 100`.
+ * `isShortened` is true if the query's range was cut to the analysed period.
  */
 export const meetsProratedMinimum = (
   rollout: Rollout,
@@ -97,12 +104,14 @@ export const meetsProratedMinimum = (
     if (functionNames.some((name) => name !== 'rate')) return false;
     return value >= spec.min * computeQueryRangeShareWithCanaryData(rollout, shortestRangeMs, isShortened, now);
   }
+  // `irate` reads the last two points, and a shortened `rate` only this stage, so no part of their range is missing.
   const isCurrentRate = functionNames.every((name) => name === 'irate' || (name === 'rate' && isShortened));
   const rangeShare = isCurrentRate ? 1 : computeElapsedShareOfQueryRange(now - rollout.stage.since, shortestRangeMs);
   const trafficShare = 1 - rollout.traffic.desired.canary / ALL_TRAFFIC;
   return value >= spec.min * rangeShare * trafficShare;
 };
 
+/** Returns a share of at most 1. A `range` of 0 stands for `{{window}}`, which the action fits to the elapsed time. */
 const computeElapsedShareOfQueryRange = (elapsed: Ms, range: Ms): number =>
   range === 0 ? 1 : Math.min(1, elapsed / range);
 
@@ -119,9 +128,9 @@ const computeQueryRangeShareWithCanaryData = (
   const startedAt = findLastControlEnd(analysis) ?? record.startedAt;
   const rangeMs = isShortened ? Math.min(writtenRangeMs, now - startedAt) : writtenRangeMs;
   const trafficMs = now - Math.max(traffic.firstTrafficAt ?? 0, startedAt);
-  // Up to a scrape interval is missing at each end. The shortest window is four intervals long.
-  const unscrapedMs = plan.timings.minWindowMs / 2;
-  return computeElapsedShareOfQueryRange(Math.max(trafficMs / 2, trafficMs - unscrapedMs), rangeMs);
+  // Up to a scrape interval is missing at each end. At least half of the time counts, so that `min` never drops to 0.
+  const scrapeMs = plan.timings.minWindowMs / SCRAPES_PER_FULL_WINDOW;
+  return computeElapsedShareOfQueryRange(Math.max(trafficMs / 2, trafficMs - 2 * scrapeMs), rangeMs);
 };
 
 /** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */

@@ -1,4 +1,5 @@
-// Computes how long a weight must be held before a query can measure it.
+// Computes how long a weight must be held before a query can measure it. That depends on the query's lookback: a fixed
+// `range` such as `[5m]`, the `window` that the action chooses for `{{window}}`, or `nothing`, as for a gauge.
 
 import type { Plan } from '../../../base/model/plan.ts';
 import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
@@ -12,8 +13,12 @@ const INGESTION_DELAY_MS: Ms = 1_000;
 /** The index of a step, or `return` for a weight after the last step: full load, or the return of traffic to stable. */
 export type HoldStep = number | 'return';
 
+/** The plan's `minWindowMs`, called a full window, is this many scrape intervals long. */
+export const SCRAPES_PER_FULL_WINDOW = 4;
+
+/** Returns the time until `count` new points of every pod can be queried, but at most a full window. */
 const computeTimeForScrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>
-  Math.min(minWindowMs, (count * minWindowMs) / 4 + INGESTION_DELAY_MS);
+  Math.min(minWindowMs, (count * minWindowMs) / SCRAPES_PER_FULL_WINDOW + INGESTION_DELAY_MS);
 
 /**
  * Returns the shortest window for a `rate`. It must contain two points of every pod, wherever in the interval the pod
@@ -33,13 +38,14 @@ export const getMinRateWindowMs = (plan: Plan): Ms => computeTimeForScrapes(plan
 const mustQueryWindowStayWithinStep = ({ steps, capabilities }: Plan, hold: HoldStep): boolean =>
   hold === 'return' || hold <= 0 || hold === steps.length - 1 || capabilities.splitUnit === 'pods';
 
-/** Returns the step's interval, up to the length of a full window. */
+/** Returns the longest window that does not prolong the step: its interval, up to the length of a full window. */
 const getAffordableWindowMs = ({ steps, timings }: Plan, hold: HoldStep): Ms =>
   hold === 'return' ? 0 : Math.min(steps[hold]?.intervalMs ?? 0, timings.minWindowMs);
 
 /**
  * Returns how long a weight must be held before a query is first run: one scrape of each pod, or two for a rate over
- * the window. If the step's interval allows it, the query waits longer, because a fuller window is less noisy.
+ * a window that must stay within the step. If the step's interval allows it, a rate waits longer, because a fuller
+ * window is less noisy. A query with a fixed range always waits for a full window.
  */
 export const computeFirstQueryDelay = (plan: Plan, hold: HoldStep, query: string): Ms => {
   const lookback = classifyQueryLookback(query);
@@ -82,6 +88,7 @@ const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: PlannedM
  */
 export const computeMinStepDuration = (plan: Plan, hold: HoldStep): Ms => {
   const configuredMs = hold === 'return' ? plan.timings.finalHoldMs : (plan.steps[hold]?.intervalMs ?? 0);
+  // A metric with a `provider` is reported in delayed time buckets, which `computeMinHoldForProviderDelay` covers.
   const decidingMetrics = plan.metrics.filter(({ dryRun, provider }) => !dryRun && provider === undefined);
   return Math.max(
     configuredMs,

@@ -24,7 +24,8 @@ export type ThresholdResult =
 
 /**
  * Checks a measured value against a metric's thresholds. A value equal to a threshold passes. `max-increase` and
- * `max-decrease` can only fail if the other version's value is above zero.
+ * `max-decrease` can only fail if the other version's value is above zero. The scales say which multiples of that value
+ * an equal version may have. A failure reads like "9 exceeds 6 (stable's 16, scaled to the weight, plus 50%)".
  */
 export const checkThresholds = (
   gate: QueryGate,
@@ -55,8 +56,9 @@ export const checkThresholds = (
   return { kind: 'fine' };
 };
 
-/** True if the relative thresholds need no ratio, which a reference value of zero or less cannot give. */
+/** True if a value passes the relative thresholds although the reference is zero or less, and so gives no ratio. */
 const canPassWithoutRatio = (gate: QueryGate, value: number, referenceValue: number): boolean => {
+  // `max` takes the place of `max-increase` here, and the value has already passed it.
   const passesIncrease = gate.maxIncrease === null || gate.max !== null || (referenceValue === 0 && value <= 0);
   // If neither version sold anything, there is no proof that the canary can sell.
   const passesDecrease = gate.maxDecrease === undefined || value > 0;
@@ -69,11 +71,14 @@ export const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): bo
 
 type FailureCounts = Pick<MetricState, 'failedInStep' | 'failedInRollout'>;
 
-/** Unlike in Flagger, reaching `failed-checks` rolls back at once, and missing data is not a failed check. */
+/**
+ * True if the rollout's failures have reached `failed-checks`, or, without that key, if the step's failures exceed
+ * `failure-limit`. Unlike in Flagger, that rolls back at once, and missing data is not a failed check.
+ */
 export const hasTooManyFailedMeasurements = (gate: QueryGate, counts: FailureCounts): boolean =>
   gate.failedChecks === null ? counts.failedInStep > gate.failureLimit : counts.failedInRollout >= gate.failedChecks;
 
-/** Returns a clause to append, which says how much of a gate's tolerance is used up. */
+/** Returns a clause to append, such as " (failed check 2 of 5)" or " (1 failed measurement, 2 tolerated)", or ''. */
 export const formatFailedMeasurements = (gate: QueryGate, { failedInStep, failedInRollout }: FailureCounts): string => {
   if (gate.failedChecks !== null)
     return failedInRollout === 0 ? '' : ` (failed check ${failedInRollout} of ${gate.failedChecks})`;

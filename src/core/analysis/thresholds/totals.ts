@@ -25,12 +25,17 @@ import { getVersionUnderTest } from '../counting/metric-state.ts';
 /** The least and the most that an equal version's value may be, as a multiple of the other version's. */
 export type ReferenceScale = readonly [lowest: number, highest: number];
 
+/** `sum(rate(cpu[1m]))` is a `total`. `avg(rate(cpu[1m]))` is a `rate-per-pod`, and a total once multiplied by pods. */
 type TotalKind = 'total' | 'rate-per-pod';
 
+/** True for a selector, its range, a counter function or a `sum`. Their values can be added up across pods. */
 const isPlainSeries = (part: Expression): boolean =>
   part.kind === 'selector' || part.kind === 'range' || isFunctionCall(part, 'sum', ...COUNTER_FUNCTIONS);
 
-/** True for an operation that leaves each pod its own series, such as a join with a metric of labels. */
+/**
+ * True for an operation that leaves each pod its own amount: `max by (pod)`, `avg_over_time`, or a join with a metric
+ * of labels. A ratio or a difference is not taken for an amount.
+ */
 const keepsPodsApart = (part: Expression): boolean => {
   if (part.kind !== 'call') return !isBinaryOperation(part, '/', '-');
   return part.grouping === null ? part.name.endsWith('_over_time') : keepsLabel(part.grouping, 'pod');
@@ -39,7 +44,10 @@ const keepsPodsApart = (part: Expression): boolean => {
 const selectsPods = (expression: Expression): boolean =>
   listExpressionSelectors(expression).some(({ text }) => findPlaceholders(text).some(({ name }) => name === 'pods'));
 
-/** Says whether a query's value is the total of a version's pods, or a rate of one pod. Returns null for any other. */
+/**
+ * Says whether a query's value is the total of a version's pods, or a rate of one pod. Constant factors and guards such
+ * as `or vector(0)` are ignored. Returns null for any other query, such as a ratio or `avg(memory_bytes)`.
+ */
 export const classifyTotal = (expression: Expression | null): TotalKind | null => {
   if (expression === null) return null;
   const { offset, operand } = toUnguardedLinearForm(expression);
@@ -48,6 +56,7 @@ export const classifyTotal = (expression: Expression | null): TotalKind | null =
     return operand.args.every((term) => classifyTotal(term) === 'total') ? 'total' : null;
 
   const parts = operand.args.flatMap((argument) => listSubexpressions(toLinearForm(argument).operand));
+  // Only `{{pods}}` shows that the series are those of single pods, and not, say, a recorded quantile of the service.
   const isPerPod = (part: Expression): boolean => isPlainSeries(part) || (selectsPods(operand) && keepsPodsApart(part));
   if (isFunctionCall(operand, 'sum')) return parts.every(isPerPod) ? 'total' : null;
   const isRate = parts.every(isPlainSeries) && parts.some(({ kind }) => kind === 'range');
@@ -87,13 +96,17 @@ const MIN_LOAD_FACTOR = 1.2;
 
 const clampToShare = (value: number): number => Math.max(0, Math.min(1, value));
 
-/** Estimates `fromRequests` by how far stable's total has fallen since the first step. */
+/**
+ * Estimates `fromRequests` at the last weight from a straight line through stable's two totals. A fall from 95 at a
+ * weight of 5% to 20 at 80% is 1 for each percent of traffic. Stable's last 20% then explain all 20, which gives 1.
+ */
 const estimateFromStable = (first: Totals, last: Totals): number =>
   clampToShare(((first.stable - last.stable) * (1 - last.share)) / (last.share - first.share) / last.stable);
 
 /**
- * Estimates `fromRequests` by how far the value of a canary pod has risen with its load, which is its share of the
- * traffic. Returns null if that load has changed too little.
+ * Estimates `fromRequests` from a straight line through a canary pod's value at two loads. A pod's load is its share of
+ * the traffic. The slope is the cost of requests, and the intercept the idle cost. Both are then applied to the load of
+ * a stable pod. Returns null if the load has changed too little.
  */
 const estimateFromCanary = (first: Totals, last: Totals): number | null => {
   const [firstLoad, lastLoad] = [first.share / first.canaryPods, last.share / last.canaryPods];
@@ -112,14 +125,20 @@ const MIN_SHARE_DIFFERENCE = 0.3;
 /** A scale that is estimated at low weights rests on few requests, so an equal canary may exceed it by this factor. */
 const ESTIMATE_MARGIN = 1.5;
 
-/** Returns an equal canary's total as a multiple of stable's, if this share of stable's comes from requests. */
+/**
+ * Returns an equal canary's total as a multiple of stable's. The part from requests follows the traffic, and the rest
+ * the pods. With 20% of the traffic and 1 pod beside 2, that is 0.25 for `fromRequests` 1, and 0.5 for 0.
+ */
 const computeEqualScale = ({ share, canaryPods, stablePods }: Totals, fromRequests: number): number =>
   (fromRequests * share) / (1 - share) + ((1 - fromRequests) * canaryPods) / stablePods;
 
 const hasCounterRate = (expression: Expression | null): boolean =>
   listSubexpressions(expression).some((part) => isFunctionCall(part, ...COUNTER_FUNCTIONS));
 
-/** Returns the most that an equal canary's total may be, as a multiple of stable's. */
+/**
+ * Returns the most that an equal canary's total may be, as a multiple of stable's. That is the larger of the scales by
+ * pods and by traffic, until an earlier, lower weight (`first`) allows an estimate of the mix between them.
+ */
 const computeHighestScale = (first: Totals | undefined, last: Totals, isRate: boolean): number => {
   const byPods = computeEqualScale(last, 0);
   const byTraffic = computeEqualScale(last, 1);
@@ -128,12 +147,16 @@ const computeHighestScale = (first: Totals | undefined, last: Totals, isRate: bo
   // At a high weight, scaling all of stable's value by the traffic would multiply its idle cost too.
   if (byTraffic > byPods)
     return last.share - first.share < MIN_SHARE_DIFFERENCE ? byTraffic : computeEqualScale(last, fromStable);
-  // A drift of the traffic raises one estimate and lowers the other. A gauge such as memory also grows with a pod's age.
+  // The scale by pods is the larger one here, so the lower estimate is the lenient one. A drift of the traffic raises
+  // one estimate and lowers the other. A gauge such as memory also grows with a pod's age, so it is scaled by pods.
   const fromRequests = isRate ? Math.min(fromStable, estimateFromCanary(first, last) ?? 0) : 0;
   return Math.min(byPods, ESTIMATE_MARGIN * computeEqualScale(last, fromRequests));
 };
 
-/** Returns how an equal version's value relates to the other version's at the current weight. */
+/**
+ * Returns the lowest and highest multiple of the reference's value that an equal subject may have at the current
+ * weight. Both are 1 unless the query is a total and both versions have traffic. `name` is the metric's name.
+ */
 export const computeReferenceScale = (
   rollout: Rollout,
   name: string,
@@ -158,7 +181,10 @@ export const computeReferenceScale = (
   return [lowest, conversion * computeHighestScale(first, totals, hasCounterRate(expression))];
 };
 
-/** Lists the plausible values of `fromRequests`. A gauge grows with a pod's age, so the canary gives no estimate. */
+/**
+ * Lists the plausible values of `fromRequests`. Without a rise in weight, a gauge is taken to be all idle cost, and a
+ * rate may be either extreme. A gauge grows with a pod's age, so the canary gives no estimate for it.
+ */
 const listRequestShareEstimates = (first: Totals, last: Totals, isGauge: boolean): readonly number[] => {
   if (last.share <= first.share) return isGauge ? [0] : [0, 1];
   const fromStable = estimateFromStable(first, last);
@@ -170,8 +196,8 @@ const listRequestShareEstimates = (first: Totals, last: Totals, isGauge: boolean
 const looksLikeTotal = (query: string): boolean => /\bsum/i.test(query) && !/\/\s*\(*\s*sum/i.test(query);
 
 /**
- * True if a total passed `max-increase` at the last weight only because its scale is not known. A vendor's query is
- * not scaled at all.
+ * True if a total's last measurement would breach `max-increase` under the strictest plausible scale. The verdict uses
+ * a lenient scale, and none for a vendor's query, so the report warns that such a pass is in doubt.
  */
 export const isTotalInDoubt = (rollout: Rollout, spec: PlannedQuery): boolean => {
   if (spec.maxIncrease === null || spec.isSameForBothVersions) return false;
