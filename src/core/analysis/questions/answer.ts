@@ -43,14 +43,14 @@ export interface StepProgress {
   readonly rollbackOdds: number;
 }
 
-/** Holds the weight for a suspicion that may be chance. It passes if the whole hold has not confirmed it. */
+/** Returns `held` for a suspicion that may be chance, or null once the whole hold has not confirmed it. */
 export const holdForEvidence = (
   explanation: string,
   { hasReachedMaxHold }: StepProgress,
   evidenceScore: number | null = null,
 ): MetricVerdict | null => (hasReachedMaxHold ? null : { kind: 'held', evidenceScore, explanation });
 
-/** Keeps a step from ending for a failure that may pass by itself. The failure stands if it lasts for the whole hold. */
+/** For a failure that may end by itself, returns null during the step, then `held`, and after the hold the failure. */
 export const holdAtEndOfStep = (failure: MetricVerdict, progress: StepProgress): MetricVerdict | null => {
   if (!progress.isOver) return null;
   return progress.hasReachedMaxHold ? failure : buildVerdict('held', failure.explanation);

@@ -37,9 +37,13 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
   return scoredMetrics.map((metric) => judgeMetric(metric, metric.spec.dryRun ? [metric] : decidingMetrics, context));
 };
 
-/** `group` holds the metrics whose scores are combined with this one's. A dry-run metric is alone in its group. */
+/**
+ * Returns a metric's verdict by the first rule that applies: failures, then holds, then a pass. `group` holds the
+ * metrics whose scores are combined, including this one. Only one of them gets the verdict of their combined score.
+ */
 const judgeMetric = (metric: ScoredMetric, group: readonly ScoredMetric[], context: AnalysisContext): MetricVerdict => {
-  if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
+  const lacksUsableBucket = metric.streams.length === 0 && metric.spec.kind === 'latency';
+  if (lacksUsableBucket) return NOT_ANALYSED_VERDICT;
   const { rollbackOdds, holdOdds } = context.analysis;
   const rollback = combineScores(group, 'rollbackScore');
   const hold = combineScores(group, 'evidenceScore');
@@ -49,12 +53,14 @@ const judgeMetric = (metric: ScoredMetric, group: readonly ScoredMetric[], conte
   if (isGroupFailing && metric === rollback.strongest) return buildFailedVerdict(metric, rollback, context);
   if (metric.obviousFailureStart) return buildObviousFailureVerdict(metric, metric.obviousFailureStart, context);
   if (!isGroupFailing && haveNewPodsStayedSlow(metric)) return buildSlowPodsVerdict(metric, context);
-  if (context.hasReachedMaxHold) return buildPassOrPendingVerdict(metric, group.length - 1, context);
-  if (metric.sharedCeilingStream) return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
-  if (!isGroupFailing && metric === suspect) return buildHeldVerdict(metric, hold, context);
+  if (!context.hasReachedMaxHold) {
+    if (metric.sharedCeilingStream) return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
+    if (!isGroupFailing && metric === suspect) return buildHeldVerdict(metric, hold, context);
+  }
   return buildPassOrPendingVerdict(metric, group.length - 1, context);
 };
 
+/** The weights of a group add up to at most 1, so a weighted sum is a mean. A dry-run metric is alone in its group. */
 const getWeightInGroup = ({ spec, calibration }: ScoredMetric): number =>
   spec.dryRun ? 1 : calibration.evidenceWeight;
 
@@ -67,12 +73,13 @@ const combineScores = (group: readonly ScoredMetric[], scoreName: 'rollbackScore
 
 /** True if a metric needs more time at this weight, although the combined score is too low to hold it. */
 const isUndecided = (metric: ScoredMetric, holdOdds: number): boolean => {
-  const { unadjustedScore, strongestSignal, newPods, slowdown, assessment } = metric;
+  const { unadjustedScore, newPods, slowdown, assessment } = metric;
   const isSuspectWithoutBurstAllowance = getWeightInGroup(metric) * unadjustedScore >= holdOdds;
   const mayBeWarmingUp = newPods?.areSlow === true && slowdown?.kind === 'warming' && !isExcused(assessment);
-  return isSuspectWithoutBurstAllowance || strongestSignal?.needsMoreTime === true || mayBeWarmingUp;
+  return isSuspectWithoutBurstAllowance || mayBeWarmingUp;
 };
 
+/** True if new pods fail the canary at any score: they are not getting faster, or are slow again after a control. */
 const haveNewPodsStayedSlow = ({ newPods, slowdown, assessment }: ScoredMetric): boolean =>
   canFailRollout(assessment) &&
   (newPods?.repeatedSlowdown !== undefined || (newPods?.areSlow === true && slowdown?.kind === 'lasting'));

@@ -28,7 +28,10 @@ export const selectCountedResponses = (
   select: (counts: RouteCounts) => RequestCounts,
 ): CountsByVersion => ({ canary: select(counts?.canary ?? {}), stable: select(counts?.stable ?? {}) });
 
-/** Returns a phrase such as ` since step 2` for counts that begin at `sinceStep`. It is empty if that is obvious. */
+/**
+ * Returns ` since step 2` or ` since the canary took all traffic` for counts that begin at the index `sinceStep`. The
+ * phrase is empty if the counts omit nothing, and cover either just the current step or the updated stable.
+ */
 const describePeriod = (sinceStep: number, firstStep: number, context: AnalysisContext): string => {
   const { versionUnderTest, step = 0, fullLoadStep } = context;
   const omitsEarlierSteps = sinceStep > firstStep;
@@ -38,7 +41,10 @@ const describePeriod = (sinceStep: number, firstStep: number, context: AnalysisC
   return omitsEarlierSteps || sinceStep !== step ? ` since step ${sinceStep + 1}` : '';
 };
 
-/** Selects a test's requests from the step at which `start` began, or else all, with a phrase for that period. */
+/**
+ * Returns a stream's counts from the step at which the test `start` began, or from its first step if `start` is null.
+ * `periodText` follows the rates, as in ` since step 3 without each pod's first 30s (stable measured earlier)`.
+ */
 export const selectShownCounts = (
   stream: EvidenceStream,
   start: EvidenceStart | null,
@@ -48,6 +54,7 @@ export const selectShownCounts = (
   const warmUpNote =
     analysis.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(analysis.ignoreFirstMs)}` : '';
   const [firstStart] = stream.evidence.starts;
+  // The totals can begin in an earlier step than the first test. That test then shows all of them.
   const firstStep = Math.min(firstStart?.startStep ?? step, stream.totalsBeforeStep[0]?.step ?? step);
   const sinceStep = start === null || start === firstStart ? firstStep : start.startStep;
   const counts = countRequestsSinceStep(stream, sinceStep);
@@ -62,7 +69,10 @@ export const selectShownCounts = (
   return { counts: { ...counts, [other]: allSteps[other] }, periodText: `${periodText} (${other} measured earlier)` };
 };
 
-/** After a recheck or a late scrape, the step's counts and the evidence can cover different parts of a step. */
+/**
+ * Returns a phrase for a verdict that shows more or fewer requests than the report's table has for the step, as after a
+ * recheck or a late scrape. It is empty if they agree. At a weight of 100%, the table has no count for stable.
+ */
 export const describePartOfStep = (shown: CountsByVersion, stepCounts: MetricState['step'], step: number): string => {
   const inStep = toReportedCountsByVersion(stepCounts);
   const countSurplus = (version: VersionRole): number => Math.round(shown[version].requests - inStep[version].requests);

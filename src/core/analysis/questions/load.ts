@@ -27,6 +27,7 @@ import {
   ZERO_COUNTS,
 } from '../statistics/evidence.ts';
 import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
+import { countScoreOnlyIf } from './rate-score.ts';
 import { addLatencyRound, computeLoadMeans, findLoadSlowdown, type LoadMeans } from './speed/load-latency.ts';
 import { computeMinIncrease } from './speed/mean-latency.ts';
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
@@ -125,8 +126,10 @@ const countByVersion = (results: readonly LoadRequestResult[], isBad: ResultTest
   return { canary: count('canary'), stable: count('stable') };
 };
 
+/** Adds one round's counts to a signal's test. The test counts steps from 0, and `load` begins at step -1. */
 const addEvidence = (before: Evidence, signal: CountedSignal, counts: CountsByVersion, step: number): Evidence => {
   const { canary, stable } = counts;
+  // With 10 failures and a `perRound` of 2, the round's evidence is divided by 5.
   const dispersion = Math.max(1, (canary.failures + stable.failures) / SIGNAL_TESTS[signal].perRound);
   const observation = { step: step + 1, subject: canary, reference: stable };
   return updateEvidence(before, observation, buildLoadTestSettings(signal, dispersion));
@@ -153,7 +156,7 @@ const withErrors = (
   return { ...state, errors, lastError };
 };
 
-/** Both versions are held to the same size, so variation that stable also shows is not evidence against the canary. */
+/** Adds a round to the test of shrunk bodies. Both versions have the same limit, so shared variation cancels out. */
 const withBodySizes = (
   state: RequestState,
   request: PlannedRequest,
@@ -167,6 +170,7 @@ const withBodySizes = (
   return { ...state, stableSizes, size: addEvidence(state.size, 'size', counts, step) };
 };
 
+/** Adds a round to `meanLatency`, which decides, and to the counts of slow responses, which are only reported. */
 const withLatencies = (state: RequestState, successes: readonly LoadRequestResult[], at: Ms): RequestState => {
   const stableLatencies = appendStableValues(state.stableLatencies, successes, ({ latencyMs }) => latencyMs);
   const stableMedian = computeMedian(stableLatencies);
@@ -191,7 +195,7 @@ const updateRequestState = (
   const successes = results.filter(({ response }) => describeLoadError(request, response) === null);
   const state = withBodySizes(withErrors(before, request, results, step), request, successes, step);
   if (!request.comparesLatency) return state;
-  // A new pod is slow until its caches and its JIT compiler are warm.
+  // A new pod is slow until its caches and JIT compiler are warm. It gets half of the first analysis for that.
   const coldStartMs = (load.minRounds * LOAD_ROUND_MS) / 2;
   const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= coldStartMs);
   return withLatencies(state, warmSuccesses, at);
@@ -207,6 +211,7 @@ interface AnalysedRequest {
 const scoreSignal = (state: RequestState, signal: CountedSignal): number =>
   computeEvidenceScore(state[signal], buildLoadTestSettings(signal));
 
+/** Returns a phrase such as `failed (status 500)` or `returned an empty body (stable returns 812 bytes)`. */
 const describeFault = (signal: CountedSignal, request: PlannedRequest, state: RequestState): string => {
   if (signal === 'errors') return `failed (${state.lastError})`;
   const minBytes = computeMinBodySize(request, state.stableSizes) ?? 0;
@@ -214,15 +219,18 @@ const describeFault = (signal: CountedSignal, request: PlannedRequest, state: Re
   return `returned ${body} (stable returns ${formatCount(computeMedian(state.stableSizes) ?? 0)} bytes)`;
 };
 
-/** As with metrics, the mean of all evidence scores decides. The failure names the request with the highest score. */
+/**
+ * Returns a failure if the mean score of all requests' errors and body sizes reaches the rollback threshold, or null.
+ * It names the highest score: `GET /cart failed (status 500): canary 40% (8/20), stable 0% (0/20). Evidence score…`.
+ */
 const findBadResponses = (
   requests: readonly AnalysedRequest[],
   { minFailures, rollbackOdds }: LoadAnalysisOptions['analysis'],
 ): LoadState['failure'] => {
   const tests = requests.flatMap(({ request, state }) =>
     COUNTED_SIGNALS.map((signal) => {
-      const maxScore = state[signal].subject.failures < minFailures ? 1 : Number.POSITIVE_INFINITY;
-      return { request, state, signal, score: Math.min(maxScore, scoreSignal(state, signal)) };
+      const hasEnoughFailures = state[signal].subject.failures >= minFailures;
+      return { request, state, signal, score: countScoreOnlyIf(hasEnoughFailures, scoreSignal(state, signal)) };
     }),
   );
   const meanScore = sumBy(tests, ({ score }) => score) / tests.length;
@@ -230,21 +238,20 @@ const findBadResponses = (
   if (worst === undefined || meanScore < rollbackOdds) return null;
   const { request, state, signal } = worst;
   const rates = formatFailureRates({ canary: state[signal].subject, stable: state[signal].reference });
-  return {
-    signal,
-    explanation: `${formatLoadRequest(request)} ${describeFault(signal, request, state)}: ${rates}. Evidence score ${formatEvidenceScore(meanScore)}; rollback threshold ${rollbackOdds}`,
-  };
+  const finding = `${formatLoadRequest(request)} ${describeFault(signal, request, state)}: ${rates}`;
+  const evidence = `Evidence score ${formatEvidenceScore(meanScore)}; rollback threshold ${rollbackOdds}`;
+  return { signal, explanation: `${finding}. ${evidence}` };
 };
 
+/** Returns a failure for the first request whose slowdown does not fade like a warm-up, or null. */
 const findLastingSlowdown = (requests: readonly AnalysedRequest[]): LoadState['failure'] => {
   for (const { request, state } of requests) {
     const slowdown = findLoadSlowdown(state.meanLatency?.windows ?? []);
     if (slowdown?.kind !== 'lasting') continue;
     const { canary, stable } = slowdown.means;
-    return {
-      signal: 'latency',
-      explanation: `mean latency of ${formatLoadRequest(request)}: canary ${formatNumber(canary, 'ms')}, stable ${formatNumber(stable, 'ms')}. The canary is not getting faster. If it needs longer to warm up, set \`ignore-first\``,
-    };
+    const means = `canary ${formatNumber(canary, 'ms')}, stable ${formatNumber(stable, 'ms')}`;
+    const conclusion = 'The canary is not getting faster. If it needs longer to warm up, set `ignore-first`';
+    return { signal: 'latency', explanation: `mean latency of ${formatLoadRequest(request)}: ${means}. ${conclusion}` };
   }
   return null;
 };
@@ -256,6 +263,10 @@ const isRequestSuspect = ({ before, state }: AnalysedRequest): boolean => {
   return COUNTED_SIGNALS.some(hasSuspectFailure) || findLoadSlowdown(state.meanLatency?.windows ?? []) !== null;
 };
 
+/**
+ * Returns the state after one more round of responses. A round that is empty, fails entirely, or has no canary response
+ * after `ignore-first` is not analysed, and only updates `problem`. The first `failure` is final.
+ */
 export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
   const { load, analysis } = options;
   const describeFailure = ({ requestIndex, response }: LoadRequestResult): string | null => {

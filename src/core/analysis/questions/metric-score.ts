@@ -5,42 +5,53 @@ import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { toStreamCountName } from '../counting/service-counts.ts';
 import { hasPodWarmedUp } from '../windows/pod-trend.ts';
-import { countScoreOnlyIf, type RateFindings, scoreRate } from './rate-score.ts';
+import { countScoreOnlyIf, type RateFindings, type Scores, scoreRate } from './rate-score.ts';
 import type { AnalysisContext, MetricInput, ScoredMetric, ScoredSignal, SymptomAssessment } from './scored-metric.ts';
 import { listSignalWeights } from './signal-evidence.ts';
-import { classifySlowdown, type SlowdownState } from './speed/slowdown.ts';
+import { classifySlowdown, getSlowedRoute, type SlowdownState } from './speed/slowdown.ts';
 
-/** A metric's score is the weighted mean of its rate (of errors or slow requests) and a preset's further signals. */
+/**
+ * Returns the metric with three scores, in which only evidence without an excuse counts. `evidenceScore` can hold the
+ * weight, and `rollbackScore` can fail the rollout. Both are weighted means of the rate (of errors or slow requests)
+ * and a preset's signals. `unadjustedScore` is the rate's part without the allowance for bursts, and can only hold.
+ */
 export const scoreMetric = (input: MetricInput, context: AnalysisContext): ScoredMetric => {
   const { minFailures, holdOdds } = context.analysis;
-  const { findings, ...rate } = scoreRate(input, context);
+  const rate = scoreRate(input, context);
   const slowdown = classifyMetricSlowdown(input, context);
-  const symptoms = listRateSymptoms(input, findings, slowdown);
+  const symptoms = listRateSymptoms(input, rate.findings, slowdown);
   // The user's `ceiling` is an absolute limit, which applies whatever the cause.
-  const assessment = findings.isAboveCeiling ? CERTAIN : assessSymptoms(input, symptoms);
-  // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
-  const canHold = !isExcused(assessment) && slowdown?.kind !== 'none';
-  const canRollBack = canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting');
+  const assessment = rate.findings.isAboveCeiling ? CERTAIN : assessSymptoms(input, symptoms);
 
   const signals = scoreSignals(input, minFailures);
   const rateWeight = 1 - sumBy(signals, ({ scoreWeight }) => scoreWeight);
-  const rateScore = rateWeight * countScoreOnlyIf(canHold, rate.evidenceScore);
-  const rateRollbackScore = rateWeight * countScoreOnlyIf(canRollBack, rate.rollbackScore);
-  const isRateSuspect = rateScore >= holdOdds || rate.obviousFailureStart !== null;
-  const undecidedSignal = isRateSuspect ? undefined : signals.find(({ needsMoreTime }) => needsMoreTime);
+  const { evidenceScore, rollbackScore, unadjustedScore } = applyExcuses(rate.scores, assessment, slowdown);
   return {
     ...input,
-    ...rate,
-    evidenceScore: rateScore + sumBy(signals, weighSignal),
-    rollbackScore: rateRollbackScore + sumBy(signals, (signal) => signal.scoreWeight * signal.rollbackScore),
-    unadjustedScore: rateWeight * countScoreOnlyIf(canHold, rate.unadjustedScore),
-    obviousFailureStart: canFailRollout(assessment) ? rate.obviousFailureStart : null,
-    strongestSignal: findSignalStrongerThanRate(signals, rateScore, holdOdds) ?? undecidedSignal ?? null,
+    ...rate.details,
+    evidenceScore: rateWeight * evidenceScore + sumBy(signals, weighSignal),
+    rollbackScore: rateWeight * rollbackScore + sumBy(signals, (signal) => signal.scoreWeight * signal.rollbackScore),
+    unadjustedScore: rateWeight * unadjustedScore,
+    obviousFailureStart: canFailRollout(assessment) ? rate.findings.obviousFailureStart : null,
+    strongestSignal: findSignalStrongerThanRate(signals, rateWeight * evidenceScore, holdOdds),
     assessment,
     slowdown,
   };
 };
 
+/** Returns the rate's scores, each capped at the neutral 1 if its evidence may not hold the weight or roll back. */
+const applyExcuses = (scores: Scores, assessment: SymptomAssessment, slowdown: SlowdownState | null): Scores => {
+  // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
+  const canHold = !isExcused(assessment) && slowdown?.kind !== 'none';
+  const canRollBack = canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting');
+  return {
+    evidenceScore: countScoreOnlyIf(canHold, scores.evidenceScore),
+    rollbackScore: countScoreOnlyIf(canRollBack, scores.rollbackScore),
+    unadjustedScore: countScoreOnlyIf(canHold, scores.unadjustedScore),
+  };
+};
+
+/** Returns whether a latency metric has a slowdown that matters. Returns null for errors, or without mean latencies. */
 const classifyMetricSlowdown = (
   { spec, state, repairedShares, newPods, warmUp }: MetricInput,
   { hasReachedMaxHold }: AnalysisContext,
@@ -71,20 +82,16 @@ const listRateSymptoms = (
     symptoms.push({ signal, countKind: toStreamCountName(index), route: null });
   const areNewPodsSlow = newPods?.areSlow === true || newPods?.repeatedSlowdown !== undefined;
   if (isMeanLatencySuspect || areNewPodsSlow)
-    symptoms.push({ signal, countKind: LATENCY_SUM_KEY, route: findSlowRoute(slowdown) });
+    symptoms.push({ signal, countKind: LATENCY_SUM_KEY, route: getSlowedRoute(slowdown) });
   return symptoms;
-};
-
-/** Returns null unless the slowdown is in the mean latency of one route. */
-const findSlowRoute = (state: SlowdownState | null): string | null => {
-  if (state === null || state.kind === 'none') return null;
-  return state.slowdown.kind === 'mean' && state.slowdown.route !== '' ? state.slowdown.route : null;
 };
 
 const CERTAIN: SymptomAssessment = { kind: 'certain' };
 
+/** Returns whether a symptom may have another cause. A forecast has no `assessSymptom`, so there it is certain. */
 const assessFinding = ({ assessSymptom }: MetricInput, symptom: Symptom | Doubt): SymptomAssessment => {
-  if ('healthyLevel' in symptom) return { kind: 'doubtful', doubt: symptom };
+  const isDoubt = 'healthyLevel' in symptom;
+  if (isDoubt) return { kind: 'doubtful', doubt: symptom };
   return assessSymptom?.(symptom) ?? CERTAIN;
 };
 
@@ -95,11 +102,13 @@ const assessSymptoms = (input: MetricInput, symptoms: readonly Symptom[]): Sympt
   return findKind('doubtful') ?? findKind('certain') ?? findKind('unmeasured') ?? assessments[0] ?? CERTAIN;
 };
 
+/** True if a finding can neither hold the weight nor fail the rollout. */
 export const isExcused = ({ kind }: SymptomAssessment): boolean => kind === 'explained' || kind === 'too-small';
 
+/** True if a finding can fail the rollout, at once or after a recheck. An `unmeasured` one can only delay it. */
 export const canFailRollout = ({ kind }: SymptomAssessment): boolean => kind === 'certain' || kind === 'doubtful';
 
-const NO_FINDING = { evidenceScore: 1, rollbackScore: 1, assessment: CERTAIN, explanation: '', needsMoreTime: false };
+const NO_FINDING = { evidenceScore: 1, rollbackScore: 1, assessment: CERTAIN, explanation: '' };
 
 /** Scores a preset's further signals. One without evidence, or with an excuse, has at most the neutral score of 1. */
 const scoreSignals = (input: MetricInput, minFailures: number): readonly ScoredSignal[] =>
@@ -107,20 +116,20 @@ const scoreSignals = (input: MetricInput, minFailures: number): readonly ScoredS
     const evidence = input.signalEvidence?.find((each) => each.signal === signal);
     if (evidence === undefined) return { signal, scoreWeight, ...NO_FINDING };
 
-    const { symptom, failures, explanation, needsMoreTime = false } = evidence;
+    const { symptom, failures, explanation } = evidence;
     // Only evidence against the canary can need an excuse.
     const assessment = evidence.evidenceScore <= 1 ? CERTAIN : assessFinding(input, symptom);
     const evidenceScore = isExcused(assessment) ? 1 : evidence.evidenceScore;
     const canRollBack = canFailRollout(assessment) && failures >= minFailures;
     const rollbackScore = countScoreOnlyIf(canRollBack, evidenceScore);
-    return { signal, scoreWeight, evidenceScore, rollbackScore, assessment, explanation, needsMoreTime };
+    return { signal, scoreWeight, evidenceScore, rollbackScore, assessment, explanation };
   });
 
 const weighSignal = ({ scoreWeight, evidenceScore }: ScoredSignal): number => scoreWeight * evidenceScore;
 
 /** Returns the signal that adds most to the score, if it is suspect, and the rate adds less or shows nothing. */
-const findSignalStrongerThanRate = (signals: readonly ScoredSignal[], rateScore: number, holdOdds: number) => {
+const findSignalStrongerThanRate = (signals: readonly ScoredSignal[], weightedRateScore: number, holdOdds: number) => {
   const [strongest] = signals.toSorted((a, b) => weighSignal(b) - weighSignal(a));
   const isSuspect = strongest !== undefined && strongest.evidenceScore >= holdOdds;
-  return isSuspect && (rateScore <= 1 || weighSignal(strongest) > rateScore) ? strongest : null;
+  return isSuspect && (weightedRateScore <= 1 || weighSignal(strongest) > weightedRateScore) ? strongest : null;
 };

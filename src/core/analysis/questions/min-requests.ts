@@ -18,7 +18,7 @@ const formatProbesNote = ({ assumedProbes }: UserCounts): string =>
 
 /**
  * Describes the shortage if a step has fewer than `min-requests` requests that could be compared with the other
- * version. Returns null if it has enough.
+ * version, such as `the canary had 12 of the 20 requests that a step needs`. Returns null if it has enough.
  */
 const describeMissingStepRequests = (
   { state, evidence }: RequestCountInput,
@@ -40,7 +40,8 @@ const describeMissingStepRequests = (
   if (ignoreFirstMs > 0)
     return `${describeShortage(comparedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
   const countText = comparedRequests === 0 ? 'none' : `only ${formatCount(comparedRequests)}`;
-  return `${countText} of the ${formatCount(received.requests)} requests that ${subjectName} had in this step could be compared with ${referenceName} yet`;
+  const receivedText = `the ${formatCount(received.requests)} requests that ${subjectName} had in this step`;
+  return `${countText} of ${receivedText} could be compared with ${referenceName} yet`;
 };
 
 /** Describes the shortage if all steps together have fewer than `min-requests` compared requests, or returns null. */
@@ -51,16 +52,19 @@ const describeMissingRolloutRequests = (
   const { subject, reference } = evidence;
   const users = state.streams[0]?.total.canary ?? subject;
   // The evidence includes requests that may have been probes, which must not stand in for users.
-  const comparedRequests =
-    state.assumedScrapes === undefined ? subject.requests : Math.min(subject.requests, users.requests);
+  const hasAssumedProbes = state.assumedScrapes !== undefined;
+  const comparedRequests = hasAssumedProbes ? Math.min(subject.requests, users.requests) : subject.requests;
   if (comparedRequests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
     return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
-  if (comparedRequests < minRequests || reference.requests === 0)
-    return `only ${formatCount(comparedRequests)} canary requests could be compared with stable in the whole rollout${formatProbesNote(users)}, and the analysis needs ${formatCount(minRequests)}`;
+  if (comparedRequests < minRequests || reference.requests === 0) {
+    const compared = `only ${formatCount(comparedRequests)} canary requests could be compared with stable`;
+    const needed = `the analysis needs ${formatCount(minRequests)}`;
+    return `${compared} in the whole rollout${formatProbesNote(users)}, and ${needed}`;
+  }
   return null;
 };
 
-/** Returns the verdict for a step without enough requests, or null if it has enough. */
+/** Returns null if a step has enough requests. Otherwise it is `pending`, or `ignored` if it need not wait for more. */
 export const checkMinRequests = (input: RequestCountInput, context: AnalysisContext): MetricVerdict | null => {
   const stepShortage = describeMissingStepRequests(input, context);
   if (stepShortage === null) return null;
@@ -71,6 +75,6 @@ export const checkMinRequests = (input: RequestCountInput, context: AnalysisCont
     return rolloutShortage === null ? null : buildVerdict('pending', rolloutShortage);
   }
   const stepRequests = formatCount(input.state.step.canary.requests);
-  const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(context.analysis.minRequests)}`;
-  return buildVerdict('ignored', explanation);
+  const shortage = `too little traffic to analyse this step (${stepRequests} canary requests)`;
+  return buildVerdict('ignored', `${shortage}. The whole rollout needs ${formatCount(context.analysis.minRequests)}`);
 };

@@ -1,7 +1,7 @@
 // Scores a metric's error rate or latency, whatever may have caused it. A stream is one sequential test: an error
 // metric has one, and a latency metric has one for each histogram bound.
 
-import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
+import type { Evidence, EvidenceStart, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { getMetricCalibration } from '../counting/calibration.ts';
@@ -24,10 +24,19 @@ export interface RateFindings {
   readonly suspectStreamIndexes: readonly number[];
   readonly isMeanLatencySuspect: boolean;
   readonly isAboveCeiling: boolean;
+  readonly obviousFailureStart: EvidenceStart | null;
 }
 
-type ScoredRate = Omit<ScoredMetric, keyof MetricInput | 'assessment' | 'strongestSignal' | 'slowdown'>;
-type Scores = Pick<ScoredMetric, 'evidenceScore' | 'rollbackScore' | 'unadjustedScore'>;
+/** The evidence score, the same with `minFailures` applied, and the same without the allowance for bursts. */
+export type Scores = Pick<ScoredMetric, 'evidenceScore' | 'rollbackScore' | 'unadjustedScore'>;
+type FieldAfterExcuses = keyof Scores | 'obviousFailureStart' | 'assessment' | 'strongestSignal' | 'slowdown';
+
+interface ScoredRate {
+  readonly scores: Scores;
+  readonly findings: RateFindings;
+  /** The streams and settings that a verdict's text needs. No excuse changes them. */
+  readonly details: Omit<ScoredMetric, keyof MetricInput | FieldAfterExcuses>;
+}
 
 interface ScoredStream extends Scores {
   readonly stream: EvidenceStream;
@@ -38,7 +47,7 @@ interface ScoredStream extends Scores {
 export const countScoreOnlyIf = (counts: boolean, score: number): number => (counts ? score : Math.min(1, score));
 
 /** Scores each stream, combines the scores, and notes which parts look worse. No excuse is applied yet. */
-export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredRate & { findings: RateFindings } => {
+export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredRate => {
   const { spec, state } = input;
   const { analysis, stepCount } = context;
   const sharedCeilingStream = findSharedCeilingBreach(input, context);
@@ -49,22 +58,26 @@ export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredR
   const { stream: strongestStream, settings } = strongestFirst[0] ?? scoreStream(EMPTY_STREAM, testedSpec, context);
   const obviousFailureStart = spec.kind === 'counted' ? findObviousFailure(strongestStream.evidence, spec.floor) : null;
 
-  const { meanLatencyScore, ...scores } = combineStreamsAndMean(input, scored);
+  const { scores, meanLatencyScore, isMeanLatencyStrongest } = combineStreamsAndMean(input, scored);
+  // An obvious failure makes an error metric's only stream suspect at any score.
   const suspects = scored.filter((each) => obviousFailureStart !== null || each.evidenceScore >= analysis.holdOdds);
   const ceilingScore = computeEvidenceOfExceedingCeiling(strongestStream.evidence, stepCount);
   return {
-    ...scores,
-    calibration: getMetricCalibration(analysis, spec.name),
-    evidenceSettings: settings,
-    streams: state.streams,
-    strongestStream,
-    mostInformativeStream: findMostInformativeStream(input),
-    sharedCeilingStream,
-    obviousFailureStart,
+    scores,
     findings: {
       suspectStreamIndexes: suspects.map((suspect) => scored.indexOf(suspect)),
       isMeanLatencySuspect: getMeanLatencyWeight(input) > 0 && meanLatencyScore >= analysis.holdOdds,
       isAboveCeiling: settings.ceiling !== null && ceilingScore >= analysis.rollbackOdds,
+      obviousFailureStart,
+    },
+    details: {
+      calibration: getMetricCalibration(analysis, spec.name),
+      evidenceSettings: settings,
+      streams: state.streams,
+      strongestStream,
+      mostInformativeStream: findMostInformativeStream(input),
+      sharedCeilingStream,
+      isMeanLatencyStrongest,
     },
   };
 };
@@ -72,6 +85,7 @@ export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredR
 /** Stands in for the streams of a latency metric without any analysed bound. */
 const EMPTY_STREAM = createSequentialTestState(null);
 
+/** Returns a stream's three scores. `unadjustedScore` is 0 unless the subject fails a large share of its requests. */
 const scoreStream = (stream: EvidenceStream, spec: PlannedCounter, context: AnalysisContext): ScoredStream => {
   const { analysis, stepCount } = context;
   const calibration = getMetricCalibration(analysis, spec.name);
@@ -83,7 +97,10 @@ const scoreStream = (stream: EvidenceStream, spec: PlannedCounter, context: Anal
   return { stream, settings, evidenceScore, rollbackScore, unadjustedScore };
 };
 
-/** Returns the weighted means of the streams' scores and the score of the mean latency. */
+/**
+ * Returns weighted means of the streams' scores and the mean latency's score. All of them test the same requests, so
+ * they are averaged. The test of the mean counts no failures, so `minFailures` and bursts do not apply to it.
+ */
 const combineStreamsAndMean = (input: MetricInput, scored: readonly ScoredStream[]) => {
   // A latency metric without any analysed bound has the neutral evidence score of 1.
   const averageStreams = (scoreName: keyof Scores): number =>
@@ -93,16 +110,15 @@ const combineStreamsAndMean = (input: MetricInput, scored: readonly ScoredStream
   const meanWeight = getMeanLatencyWeight(input);
   const fromMean = meanWeight * meanLatencyScore;
   const fromStreams = (1 - meanWeight) * averageStreams('evidenceScore');
-  return {
+  const scores: Scores = {
     evidenceScore: fromStreams + fromMean,
     rollbackScore: (1 - meanWeight) * averageStreams('rollbackScore') + fromMean,
     unadjustedScore: averageStreams('unadjustedScore'),
-    isMeanLatencyStrongest: fromMean > fromStreams,
-    meanLatencyScore,
   };
+  return { scores, meanLatencyScore, isMeanLatencyStrongest: fromMean > fromStreams };
 };
 
-/** The user's `bound` gets half of a latency metric's weight, and the other bounds share the rest. */
+/** Returns a stream's part of the streams' weight. The parts are equal, except that the user's `bound` gets half. */
 const getStreamWeight = (stream: EvidenceStream, { spec, state: { streams } }: MetricInput): number => {
   const hasUserBound = streams.some(({ latencyBound }) => isUserLatencyBound(latencyBound, spec));
   if (!hasUserBound || streams.length === 1) return 1 / streams.length;
@@ -112,13 +128,13 @@ const getStreamWeight = (stream: EvidenceStream, { spec, state: { streams } }: M
 /** The part of a latency metric's weight that the test of the mean gets. The histogram's bounds share the rest. */
 const MEAN_LATENCY_WEIGHT = 0.2;
 
-/** With the user's `bound`, only requests above it count. Without buckets, the mean is the only test. */
+/** Returns the mean's part of the weight. With the user's `bound` it has none, because only slower requests count. */
 const getMeanLatencyWeight = ({ spec, state }: MetricInput): number => {
   if (spec.kind !== 'latency' || spec.bound !== null) return 0;
   return hasOnlyMeanLatency(spec, state) ? 1 : MEAN_LATENCY_WEIGHT;
 };
 
-/** Prefers the user's `bound`, and then the bound that most requests exceeded, because rare events reveal little. */
+/** Returns the stream of the user's `bound`, or else the one with most failures, because rare events reveal little. */
 const findMostInformativeStream = ({ spec, state: { streams } }: MetricInput): EvidenceStream => {
   const countFailures = ({ evidence }: EvidenceStream) => evidence.subject.failures + evidence.reference.failures;
   const atUserBound = streams.find(({ latencyBound }) => isUserLatencyBound(latencyBound, spec));
@@ -157,7 +173,8 @@ const areBothVersionsAboveCeiling = (
   if (start.referenceCounts.failures > ceiling * start.referenceCounts.requests) return true;
   if (hasReachedMaxHold) return false;
   const withoutLimits = { ...settings, stepCount: 1, ceiling: null, floor: null };
-  return computeEvidenceScore({ ...evidence, starts: [start] }, withoutLimits) < analysis.holdOdds;
+  const comparisonScoreSinceBreach = computeEvidenceScore({ ...evidence, starts: [start] }, withoutLimits);
+  return comparisonScoreSinceBreach < analysis.holdOdds;
 };
 
 /** If stable fails this share of its requests, no canary can be shown to be worse by comparison. */
@@ -171,8 +188,8 @@ const TOTAL_FAILURE_RATIO = 0.9;
 const isCanaryStillFailingEverything = (
   { latencyBound, evidence: { subject } }: EvidenceStream,
   context: AnalysisContext,
-): boolean =>
-  context.hasReachedMaxHold &&
-  context.versionUnderTest === 'canary' &&
-  latencyBound === null &&
-  subject.failures >= TOTAL_FAILURE_RATIO * subject.requests;
+): boolean => {
+  const countsErrors = latencyBound === null;
+  const failsEverything = countsErrors && subject.failures >= TOTAL_FAILURE_RATIO * subject.requests;
+  return context.hasReachedMaxHold && context.versionUnderTest === 'canary' && failsEverything;
+};

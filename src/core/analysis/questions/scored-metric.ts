@@ -15,7 +15,7 @@ import type { SlowdownState } from './speed/slowdown.ts';
 export interface NewPodAssessment {
   /** True if a slowdown may only hold the weight for now. */
   readonly mayWarmUp: boolean;
-  /** True if the pods were slow throughout, so that a slowdown counts at any evidence score. A control then checks it. */
+  /** True if the pods were slow throughout, so that a slowdown counts at any score. A control then checks it. */
   readonly areSlow: boolean;
   /** Set if the pods that followed a control are slow like the first ones. That is enough for a rollback. */
   readonly repeatedSlowdown?: SymptomLevel;
@@ -41,7 +41,6 @@ export interface MetricInput {
 
 /** One of a preset's further signals, with its weight in the metric's evidence score. */
 export interface ScoredSignal extends Pick<SignalEvidence, 'signal' | 'evidenceScore' | 'explanation'> {
-  readonly needsMoreTime: boolean;
   readonly scoreWeight: number;
   readonly rollbackScore: number;
   readonly assessment: SymptomAssessment;

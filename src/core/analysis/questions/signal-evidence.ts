@@ -16,8 +16,6 @@ export interface SignalEvidence {
   readonly evidenceScore: number;
   /** The number of requests that the signal counts against the canary. */
   readonly failures: number;
-  /** True if the signal is undecided, and more time at the current weight will decide it. The weight is then held. */
-  readonly needsMoreTime?: boolean;
   readonly explanation: string;
   /** The symptom to assess. A signal that has measured the symptom's levels itself gives a `Doubt`. */
   readonly symptom: Symptom | Doubt;

@@ -1,13 +1,10 @@
+// Builds the verdicts of the compared metrics, with their explanations.
+
 import { WARM_UP_KEY } from '../../../base/model/count-keys.ts';
-import type {
-  CountsByVersion,
-  Evidence,
-  EvidenceStart,
-  EvidenceStream,
-  RequestCounts,
-} from '../../../base/model/evidence.ts';
+import type { CountsByVersion, EvidenceStart, EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricVerdict } from '../../../base/model/metric.ts';
 import { getRouteCount } from '../../../base/model/readings.ts';
+import type { SymptomLevel } from '../../../base/model/recheck.ts';
 import { formatCount, formatNumber, formatRate, formatRatio, formatVersionName } from '../../../base/util/format.ts';
 import { getOtherVersion, type VersionRole } from '../../../base/util/units.ts';
 import { hasOnlyMeanLatency } from '../counting/histograms.ts';
@@ -16,6 +13,7 @@ import {
   computeEvidenceScore,
   computeFailureRatio,
   computeZeroFailureUpperBound,
+  type EvidenceSettings,
   findRiskRatioUpperBound,
   findStepWithStrongestEvidence,
 } from '../statistics/evidence.ts';
@@ -23,15 +21,16 @@ import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
 import { describePartOfStep, selectShownCounts } from './counted-requests.ts';
 import { checkMinRequests } from './min-requests.ts';
 import type { AnalysisContext, ScoredMetric, SymptomAssessment } from './scored-metric.ts';
-import {
-  describeMeanLatency,
-  describeSlowRoute,
-  describeUnnamedSlowRoute,
-  findMeanSlowdown,
-  formatMeanLatencies,
-} from './speed/mean-latency-text.ts';
+import { describeMeanLatency, describeSlowRoute, formatMeanLatencies } from './speed/mean-latency-text.ts';
+import { getSlowedRoute } from './speed/slowdown.ts';
 
 const CAPITALISED_VERSION_NAMES: Readonly<Record<VersionRole, string>> = { canary: 'The canary', stable: 'Stable' };
+
+const joinSentences = (...sentences: readonly (string | null)[]): string =>
+  sentences.filter((sentence) => sentence !== null).join('. ');
+
+const formatReferenceName = ({ versionUnderTest }: AnalysisContext): string =>
+  formatVersionName(getOtherVersion(versionUnderTest));
 
 /** Formats an evidence score, such as `5.5`, `31`, `1,200` or `over a million`. */
 export const formatEvidenceScore = (odds: number): string => {
@@ -72,8 +71,8 @@ const formatRateComparison = (
 };
 
 /**
- * Describes the failure rates behind the evidence. If the regression began in a later step, they are counted from that
- * step.
+ * Returns the figures of the strongest evidence: a signal's own text, the mean latencies, or both versions' rates. If
+ * the regression began in a later step, the rates are counted from that step.
  */
 const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext): string => {
   const { strongestStream, strongestSignal } = metric;
@@ -96,21 +95,23 @@ interface ShownScore {
   readonly isCombined: boolean;
 }
 
+/** A lower tolerance rounds to the default of 1.1, and is not mentioned. */
+const MIN_SHOWN_TOLERANCE = 1.15;
+
 /**
- * Returns a text such as `Evidence score 385; rollback threshold 30`. The score is a likelihood ratio, as
- * docs/concepts/canary-analysis.md explains.
+ * Returns `Evidence score 385; rollback threshold 30`, or with all notes `Evidence score 385 for more than 1.5x
+ * stable's rate (all metrics combined); rollback threshold 30`. If the ceiling decided, it is named first.
  */
 const describeEvidenceScore = (metric: ScoredMetric, shown: ShownScore, context: AnalysisContext): string => {
-  const { tolerance } = metric.calibration;
-  const toleranceNote =
-    tolerance < 1.15
-      ? ''
-      : ` for more than ${Number(tolerance.toPrecision(2))}x ${formatVersionName(getOtherVersion(context.versionUnderTest))}'s rate`;
   const score = `Evidence score ${formatEvidenceScore(shown.score)}`;
-  const threshold = `${shown.isCombined ? ' (all metrics combined)' : ''}; rollback threshold ${context.analysis.rollbackOdds}`;
-  return isEvidenceMainlyFromCeiling(metric)
-    ? `The rate exceeds the ceiling of ${formatCeiling(metric)}. ${score}${threshold}`
-    : `${score}${toleranceNote}${threshold}`;
+  const combinedNote = shown.isCombined ? ' (all metrics combined)' : '';
+  const threshold = `rollback threshold ${context.analysis.rollbackOdds}`;
+  if (isEvidenceMainlyFromCeiling(metric))
+    return `The rate exceeds the ceiling of ${formatCeiling(metric)}. ${score}${combinedNote}; ${threshold}`;
+  const { tolerance } = metric.calibration;
+  const toleratedRate = `${Number(tolerance.toPrecision(2))}x ${formatReferenceName(context)}'s rate`;
+  const toleranceNote = tolerance < MIN_SHOWN_TOLERANCE ? '' : ` for more than ${toleratedRate}`;
+  return `${score}${toleranceNote}${combinedNote}; ${threshold}`;
 };
 
 /**
@@ -129,6 +130,7 @@ const isEvidenceMainlyFromCeiling = ({ evidenceSettings, strongestStream }: Scor
   computeEvidenceScore(strongestStream.evidence, { ...evidenceSettings, ceiling: null }) <
     computeEvidenceScore(strongestStream.evidence, evidenceSettings) / 2;
 
+/** Formats the ceiling as `1%`, or as `1% (10x burn rate of the 99.9% SLO)` if it comes from an SLO. */
 const formatCeiling = ({ spec }: ScoredMetric): string => {
   const ceiling = formatRatio(spec.ceiling ?? 1);
   if (spec.slo === null) return ceiling;
@@ -136,21 +138,20 @@ const formatCeiling = ({ spec }: ScoredMetric): string => {
   return `${ceiling} (${spec.slo.burnRate}x burn rate of the ${objective} SLO)`;
 };
 
-/** Returns a sentence to append if the shown rate breaks the SLO, although the comparison with stable decided. */
-const describeBrokenSlo = (metric: ScoredMetric, start: EvidenceStart | null, context: AnalysisContext): string => {
+/** Returns a sentence if the rate that is shown from `start` on also breaks the user's SLO, or null. */
+const describeBrokenSlo = (metric: ScoredMetric, start: EvidenceStart | null, context: AnalysisContext) => {
   const { slo, ceiling } = metric.spec;
-  const { failures, requests } = selectShownCounts(metric.strongestStream, start, context).counts[
-    context.versionUnderTest
-  ];
-  if (slo === null || failures <= (ceiling ?? 1) * requests) return '';
-  return `. The rate also exceeds the ceiling of ${formatCeiling(metric)}`;
+  const { counts } = selectShownCounts(metric.strongestStream, start, context);
+  const { failures, requests } = counts[context.versionUnderTest];
+  if (slo === null || failures <= (ceiling ?? 1) * requests) return null;
+  return `The rate also exceeds the ceiling of ${formatCeiling(metric)}`;
 };
 
-/** Returns a sentence to append that explains a low score beside a high error rate. */
-const describeFailureBursts = ({ spec, calibration, strongestStream }: ScoredMetric): string =>
+/** Returns a sentence that explains a low score beside a high error rate, or null if bursts are smaller than two. */
+const describeFailureBursts = ({ spec, calibration, strongestStream }: ScoredMetric): string | null =>
   spec.kind === 'counted' && withLearnedDispersion(calibration, strongestStream).dispersion >= 2
-    ? '. Failures can come in bursts, which count for less'
-    : '';
+    ? 'Failures can come in bursts, which count for less'
+    : null;
 
 const isDryRunMetric = ({ spec }: ScoredMetric, { analysis }: AnalysisContext): boolean =>
   spec.dryRun || analysis.mode === 'dry-run';
@@ -160,6 +161,11 @@ const describeWeightHold = (metric: ScoredMetric, context: AnalysisContext): str
 
 // --- Verdicts ---------------------------------------------------------------------
 
+/**
+ * Builds the verdict of the metric that adds most to a score above the rollback threshold. The explanation gives the
+ * figures, the score, and any details: `canary 12% (18/150), stable 1% (30/3,000) slower than 250 ms. Evidence score
+ * 385; rollback threshold 30. Mean latency: canary 180 ms, stable 60 ms`. A signal's text gets no details.
+ */
 export const buildFailedVerdict = (
   metric: ScoredMetric,
   shown: ShownScore,
@@ -169,74 +175,106 @@ export const buildFailedVerdict = (
   const failed = { kind: 'failed', evidenceScore: shown.score, ...pickDoubt((signal ?? metric).assessment) } as const;
   const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, shown, context)}`;
   if (signal !== null) return { ...failed, explanation: finding, cause: signal.signal };
+
   const start = findStepWithStrongestEvidence(metric.strongestStream.evidence, context.stepCount, 'reference');
-  const sloText = isEvidenceMainlyFromCeiling(metric) ? '' : describeBrokenSlo(metric, start, context);
-  const explanation = `${finding}${sloText}${describeSinglePodFailures(metric, context)}${describeMeanLatency(metric, context)}${describeUnnamedSlowRoute(metric, context)}`;
-  return { ...failed, explanation, ...pickNamedRoute(metric, context) };
+  const doMeansNameRoute = getSlowedRoute(metric.slowdown) !== null;
+  const routeSentence = doMeansNameRoute ? null : describeSlowRoute(metric, context);
+  const explanation = joinSentences(
+    finding,
+    isEvidenceMainlyFromCeiling(metric) ? null : describeBrokenSlo(metric, start, context),
+    describeSinglePodFailures(metric, context),
+    describeMeanLatency(metric, context),
+    routeSentence,
+  );
+  const namesRoute = doMeansNameRoute || routeSentence !== null;
+  return { ...failed, explanation, ...(namesRoute && { namesRoute }) };
 };
 
-const pickNamedRoute = (metric: ScoredMetric, context: AnalysisContext): Pick<MetricVerdict, 'namesRoute'> =>
-  findMeanSlowdown(metric)?.route || describeSlowRoute(metric, context) ? { namesRoute: true } : {};
-
+/** Returns the field that makes a `failed` verdict wait for a recheck, if the finding may have another cause. */
 const pickDoubt = (assessment: SymptomAssessment): Pick<MetricVerdict, 'recheckCause'> =>
   assessment.kind === 'doubtful' ? { recheckCause: assessment.doubt } : {};
 
+/** Builds the verdict of an error rate that is so far above the reference's since `start` that it needs no score. */
 export const buildObviousFailureVerdict = (
   metric: ScoredMetric,
   start: EvidenceStart,
   context: AnalysisContext,
-): MetricVerdict => ({
-  kind: 'failed',
-  evidenceScore: metric.evidenceScore,
-  explanation: `${formatRateComparison(metric, metric.strongestStream, start, context)}. A difference this large fails the analysis at any evidence score${describeBrokenSlo(metric, start, context)}${describeSinglePodFailures(metric, context)}`,
-  ...pickDoubt(metric.assessment),
-});
-
-export const buildSlowPodsVerdict = (metric: ScoredMetric, context: AnalysisContext): MetricVerdict => {
-  const repeated = metric.newPods?.repeatedSlowdown;
-  const explanation =
-    repeated === undefined
-      ? `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`
-      : `the canary is slow on new pods too, with ${repeated.level.toFixed(1)}x stable's latency in ${formatCount(repeated.requests)} requests${describeSlowRoute(metric, context)}`;
-  const { evidenceScore, assessment } = metric;
-  return { kind: 'failed', evidenceScore, explanation, ...pickNamedRoute(metric, context), ...pickDoubt(assessment) };
+): MetricVerdict => {
+  const explanation = joinSentences(
+    formatRateComparison(metric, metric.strongestStream, start, context),
+    'A difference this large fails the analysis at any evidence score',
+    describeBrokenSlo(metric, start, context),
+    describeSinglePodFailures(metric, context),
+  );
+  return { kind: 'failed', evidenceScore: metric.evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
+
+/** Builds the verdict of new pods that are not getting faster, or that are slow again after a control. */
+export const buildSlowPodsVerdict = (metric: ScoredMetric, context: AnalysisContext): MetricVerdict => {
+  const { evidenceScore, assessment, newPods, slowdown } = metric;
+  const routeSentence = describeSlowRoute(metric, context);
+  const explanation =
+    newPods?.repeatedSlowdown === undefined
+      ? `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`
+      : joinSentences(describeRepeatedSlowdown(newPods.repeatedSlowdown), routeSentence);
+  const namesRoute = getSlowedRoute(slowdown) !== null || routeSentence !== null;
+  return { kind: 'failed', evidenceScore, explanation, ...(namesRoute && { namesRoute }), ...pickDoubt(assessment) };
+};
+
+const describeRepeatedSlowdown = ({ level, requests }: SymptomLevel): string =>
+  `the canary is slow on new pods too, with ${level.toFixed(1)}x stable's latency in ${formatCount(requests)} requests`;
 
 /** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */
 export const POD_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
 /**
- * Returns a sentence to append if all failures were on one of several canary pods. The cause may then be that pod or
- * its node, and not the new version.
+ * Returns a sentence if all failures were on one of several canary pods, or null. The cause may then be that pod or its
+ * node, and not the new version.
  */
-const describeSinglePodFailures = (metric: ScoredMetric, { versionUnderTest, canaryPods }: AnalysisContext): string => {
-  if (versionUnderTest !== 'canary' || canaryPods <= 1) return '';
+const describeSinglePodFailures = (metric: ScoredMetric, { versionUnderTest, canaryPods }: AnalysisContext) => {
+  if (versionUnderTest !== 'canary' || canaryPods <= 1) return null;
   const [pod, ...otherPods] = Object.keys(metric.state.failuresByPod);
-  if (pod === undefined || otherPods.length > 0 || !POD_NAME_PATTERN.test(pod)) return '';
-  return `. All ${getFailuresOrSlowRequestsLabel(metric)} were on ${pod}, one of ${canaryPods} pods`;
+  if (pod === undefined || otherPods.length > 0 || !POD_NAME_PATTERN.test(pod)) return null;
+  return `All ${getFailuresOrSlowRequestsLabel(metric)} were on ${pod}, one of ${canaryPods} pods`;
 };
 
-export const buildHeldVerdict = (metric: ScoredMetric, shown: ShownScore, context: AnalysisContext): MetricVerdict => {
-  const evidenceScore = shown.score;
-  if (metric.slowdown?.kind === 'warming') {
+/** Builds the verdict of a suspect metric that delays the next step. */
+export const buildHeldVerdict = (metric: ScoredMetric, shown: ShownScore, context: AnalysisContext): MetricVerdict => ({
+  kind: 'held',
+  evidenceScore: shown.score,
+  explanation:
+    metric.slowdown?.kind === 'warming' ? explainWarmUpHold(metric, context) : explainScoreHold(metric, shown, context),
+});
+
+/** Returns the figures, followed by `The pods may still be warming up. The weight is held until that is clear`. */
+const explainWarmUpHold = (metric: ScoredMetric, context: AnalysisContext): string =>
+  joinSentences(
+    describeRegressionRates(metric, context),
+    describeMeanLatency(metric, context),
+    'The pods may still be warming up',
     // The updated stable gets more traffic even if it stays slow.
-    const holdText =
-      context.versionUnderTest === 'canary' ? `. ${describeWeightHold(metric, context)} until that is clear` : '';
-    const explanation = `${describeRegressionRates(metric, context)}${describeMeanLatency(metric, context)}. The pods may still be warming up${holdText}`;
-    return { kind: 'held', evidenceScore, explanation };
-  }
-  const { rollbackOdds, minFailures } = context.analysis;
-  const holdReason =
-    evidenceScore < rollbackOdds || (metric.strongestSignal ?? metric).assessment.kind === 'unmeasured'
-      ? `${describeWeightHold(metric, context)} while the evidence is inconclusive`
-      : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
-  // Possible hangs hold the weight on their own evidence, while the combined score is still low.
-  if (metric.strongestSignal !== null && evidenceScore < context.analysis.holdOdds)
-    return { kind: 'held', evidenceScore, explanation: `${metric.strongestSignal.explanation}. ${holdReason}` };
-  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, shown, context)}${describeFailureBursts(metric)}. ${holdReason}`;
-  return { kind: 'held', evidenceScore, explanation };
+    context.versionUnderTest === 'canary' ? `${describeWeightHold(metric, context)} until that is clear` : null,
+  );
+
+/**
+ * Returns a text such as `canary 2% (3/150), stable 0.1% (3/3,000). Evidence score 12; rollback threshold 30. The
+ * weight is held while the evidence is inconclusive`. Above that threshold, it says that failures are too few.
+ */
+const explainScoreHold = (metric: ScoredMetric, shown: ShownScore, context: AnalysisContext): string => {
+  const { holdOdds, rollbackOdds, minFailures } = context.analysis;
+  const { strongestSignal: signal } = metric;
+  const isInconclusive = shown.score < rollbackOdds || (signal ?? metric).assessment.kind === 'unmeasured';
+  const hold = describeWeightHold(metric, context);
+  const holdReason = isInconclusive
+    ? `${hold} while the evidence is inconclusive`
+    : `${hold}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
+  // A signal's text stands without the score if that is too low to be the reason for the hold.
+  if (signal !== null && shown.score < holdOdds) return joinSentences(signal.explanation, holdReason);
+  const score = describeEvidenceScore(metric, shown, context);
+  return joinSentences(describeRegressionRates(metric, context), score, describeFailureBursts(metric), holdReason);
 };
 
+/** Builds the verdict that holds the weight while both versions may be above the user's `ceiling`. */
 export const buildBothUnhealthyVerdict = (
   metric: ScoredMetric,
   sharedStream: EvidenceStream,
@@ -246,20 +284,23 @@ export const buildBothUnhealthyVerdict = (
   return { kind: 'held', evidenceScore: metric.evidenceScore, explanation };
 };
 
+/** Returns both versions' rates since the ceiling was exceeded, and says why that is no reason for a rollback. */
 const describeCeilingBreach = (metric: ScoredMetric, stream: EvidenceStream, context: AnalysisContext): string => {
   const start = findStepWithStrongestEvidence(stream.evidence, context.stepCount, 'ceiling');
   const other = getOtherVersion(context.versionUnderTest);
-  const { requests, failures } = selectShownCounts(stream, start, context).counts[other];
+  const reference = selectShownCounts(stream, start, context).counts[other];
+  const ceiling = formatCeiling(metric);
   const conclusion =
-    failures > (metric.spec.ceiling ?? 1) * requests
-      ? `Both exceed the ceiling of ${formatCeiling(metric)}, so ${describeVersionUnderTest(context)} is not the likely cause`
-      : `The rate exceeds the ceiling of ${formatCeiling(metric)}, but is not significantly worse than ${formatVersionName(other)}`;
+    reference.failures > (metric.spec.ceiling ?? 1) * reference.requests
+      ? `Both exceed the ceiling of ${ceiling}, so ${describeVersionUnderTest(context)} is not the likely cause`
+      : `The rate exceeds the ceiling of ${ceiling}, but is not significantly worse than ${formatVersionName(other)}`;
   return `${formatRateComparison(metric, stream, start, context)}. ${conclusion}`;
 };
 
 /**
- * Builds the verdict of a metric that neither fails nor delays the next step. The metric passes, or is pending for lack
- * of data.
+ * Builds the verdict of a metric that neither fails nor delays the next step. It passes, unless it lacks the data for
+ * `min-requests` or `require-evidence`. A pass gives the figures and a conclusion, such as `canary 0% (0/300), stable
+ * 0.1% (6/5,700). The canary is below 1% (95% confidence)`. A suspect metric says why it does not hold the weight.
  */
 export const buildPassOrPendingVerdict = (
   metric: ScoredMetric,
@@ -280,10 +321,10 @@ export const buildPassOrPendingVerdict = (
   const { evidenceScore, sharedCeilingStream } = metric;
   if (sharedCeilingStream !== null && !isSuspect)
     return { kind: 'pass', evidenceScore, explanation: describeCeilingBreach(metric, sharedCeilingStream, context) };
-  const conclusion = isSuspect
-    ? `${describeEvidenceScore(metric, { score: evidenceScore, isCombined: false }, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
-    : describePassConfidence(metric, context);
-  return { kind: 'pass', evidenceScore, explanation: `${ratesText}. ${conclusion}` };
+  if (!isSuspect) return { kind: 'pass', evidenceScore, explanation: `${ratesText}. ${explainPass(metric, context)}` };
+  const score = describeEvidenceScore(metric, { score: evidenceScore, isCombined: false }, context);
+  const explanation = joinSentences(ratesText, score, explainWhyWeightIsNotHeld(otherMetricCount, context));
+  return { kind: 'pass', evidenceScore, explanation };
 };
 
 /** Explains why a suspect metric does not delay the next step. */
@@ -292,10 +333,14 @@ const explainWhyWeightIsNotHeld = (otherMetricCount: number, { hasReachedMaxHold
   return `Combined with the other ${otherMetricCount === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
 };
 
+/** Returns the 95% upper bound on the rate of a subject without failures: 1% after 300 requests, without bursts. */
 const computeMaxRateWithoutFailures = ({ calibration, mostInformativeStream: stream }: ScoredMetric): number =>
   computeZeroFailureUpperBound(stream.evidence, withLearnedDispersion(calibration, stream).dispersion);
 
-/** Describes the evidence that `require-evidence` still needs, or returns null if it is satisfied. */
+/**
+ * Returns null if `require-evidence` is satisfied or does not apply. Otherwise returns a text such as "Less than 5x
+ * stable's rate (95% confidence), but `require-evidence` needs less than 2x".
+ */
 const describeMissingRequiredEvidence = (
   metric: ScoredMetric,
   { analysis, versionUnderTest }: AnalysisContext,
@@ -323,45 +368,59 @@ const describeTooFewFailures = (metric: ScoredMetric): string =>
 const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
   `Less than ${bound}x ${formatVersionName(getOtherVersion(subject))}'s rate (95% confidence)`;
 
-/** Describes how confident a passing verdict is, or that there was too little data for a confidence bound. */
-const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext): string => {
-  const { mostInformativeStream, spec, evidenceSettings, strongestStream } = metric;
-  const { versionUnderTest, analysis } = context;
-  const { evidence } = mostInformativeStream;
-  if (metric.assessment.kind === 'explained') return 'The service had as many without the canary';
-  const hasEvidence = computeEvidenceScore(strongestStream.evidence, evidenceSettings) >= analysis.holdOdds;
-  if (hasEvidence && metric.assessment.kind === 'too-small' && metric.slowdown?.kind !== 'none')
+/** Returns the last sentence of a pass: why evidence against the subject does not count, or else how good it is. */
+const explainPass = (metric: ScoredMetric, context: AnalysisContext): string => {
+  const { spec, state, assessment, slowdown, evidenceSettings, strongestStream } = metric;
+  const wouldHoldWeight = (settings: EvidenceSettings): boolean =>
+    computeEvidenceScore(strongestStream.evidence, settings) >= context.analysis.holdOdds;
+  if (assessment.kind === 'explained') return 'The service had as many without the canary';
+  const hasEvidence = wouldHoldWeight(evidenceSettings);
+  const isWithinTolerances = slowdown?.kind === 'none';
+  if (hasEvidence && assessment.kind === 'too-small' && !isWithinTolerances)
     return "The service's total has not risen enough to blame the new version";
-  const repairNote = metric.repairedShares?.size ? ', allowing for the requests that only stable fails' : '';
-  const hasWarmUp = getRouteCount(metric.state.latencyProfiles?.allCounts ?? {}, WARM_UP_KEY, '') > 0;
-  const warmUpNote = hasWarmUp ? " beyond the service's warm-up" : '';
-  if (hasOnlyMeanLatency(spec, metric.state) || (metric.slowdown?.kind === 'none' && hasEvidence))
-    return spec.kind === 'latency' && spec.bound !== null
-      ? 'Requests no longer exceed `bound` more often'
-      : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms${warmUpNote}${repairNote}`;
-  const isBelowFloor =
-    evidenceSettings.floor !== null &&
-    computeEvidenceScore(strongestStream.evidence, { ...evidenceSettings, floor: null }) >= analysis.holdOdds;
-  if (isBelowFloor)
-    return `Worse than ${formatVersionName(getOtherVersion(versionUnderTest))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
-  if (metric.state.lacksLatencyBound) return 'No slowdown was found';
-  const { counts } = selectShownCounts(mostInformativeStream, null, context);
-  const shown = { subject: counts[versionUnderTest], reference: counts[getOtherVersion(versionUnderTest)] };
-  if (shown.subject.failures === 0) {
-    const maxRate = computeMaxRateWithoutFailures(metric);
-    if (!isInformativeUpperBound(maxRate, shown.reference)) return NO_USEFUL_BOUND_TEXT;
-    return `${CAPITALISED_VERSION_NAMES[versionUnderTest]} is below ${formatRatio(maxRate)} (95% confidence)`;
+  if (hasOnlyMeanLatency(spec, state) || (hasEvidence && isWithinTolerances)) return describeAbsentSlowdown(metric);
+  if (evidenceSettings.floor !== null && wouldHoldWeight({ ...evidenceSettings, floor: null })) {
+    const floor = formatRatio(spec.floor ?? 0);
+    return `Worse than ${formatReferenceName(context)}, but not significantly above the floor of ${floor}`;
   }
-  // The totals pool steps of different weights, so an incident at a low weight counts mostly against stable.
+  // With other buckets, some slow requests are not counted, so an upper bound would be wrong.
+  return state.lacksLatencyBound ? 'No slowdown was found' : describeUpperBound(metric, context);
+};
+
+/** Returns a sentence such as `No lasting slowdown of at least 30% and 25 ms beyond the service's warm-up`. */
+const describeAbsentSlowdown = ({ spec, state, repairedShares }: ScoredMetric): string => {
+  if (spec.kind === 'latency' && spec.bound !== null) return 'Requests no longer exceed `bound` more often';
+  const tolerances = `${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms`;
+  const hasWarmUp = getRouteCount(state.latencyProfiles?.allCounts ?? {}, WARM_UP_KEY, '') > 0;
+  const warmUpNote = hasWarmUp ? " beyond the service's warm-up" : '';
+  const repairNote = repairedShares?.size ? ', allowing for the requests that only stable fails' : '';
+  return `No lasting slowdown of at least ${tolerances}${warmUpNote}${repairNote}`;
+};
+
+/**
+ * Says how bad the subject can be at most: `The canary is below 1%` if it had no failures, or `Less than 2x stable's
+ * rate`, both at 95% confidence. Says so instead if it is clearly better, or if the bound would rule out too little.
+ */
+const describeUpperBound = (metric: ScoredMetric, context: AnalysisContext): string => {
+  const { versionUnderTest } = context;
+  const other = getOtherVersion(versionUnderTest);
+  const subjectName = CAPITALISED_VERSION_NAMES[versionUnderTest];
+  const { counts } = selectShownCounts(metric.mostInformativeStream, null, context);
+  if (counts[versionUnderTest].failures === 0) {
+    const maxRate = computeMaxRateWithoutFailures(metric);
+    if (!isInformativeUpperBound(maxRate, counts[other])) return NO_USEFUL_BOUND_TEXT;
+    return `${subjectName} is below ${formatRatio(maxRate)} (95% confidence)`;
+  }
+  // The totals pool steps of different weights, so an incident at a low weight counts mostly against stable. The
+  // current step must therefore agree, if it has both versions.
   const { step } = metric.state;
-  const isBetterInStep =
-    2 * computeFailureRatio(step[versionUnderTest]) < computeFailureRatio(step[getOtherVersion(versionUnderTest)]);
-  const hasStepCounts = step[getOtherVersion(versionUnderTest)].requests > 0;
-  if (isClearlyBetterThanOtherVersion(shown) && (isBetterInStep || !hasStepCounts))
-    return `${CAPITALISED_VERSION_NAMES[versionUnderTest]} does better than ${formatVersionName(getOtherVersion(versionUnderTest))}`;
-  const bound = findRiskRatioUpperBound(evidence) ?? Infinity;
+  const isBetterInStep = BETTER.factor * computeFailureRatio(step[versionUnderTest]) < computeFailureRatio(step[other]);
+  const hasStepCounts = step[other].requests > 0;
+  if (isClearlyBetter(counts[versionUnderTest], counts[other]) && (isBetterInStep || !hasStepCounts))
+    return `${subjectName} does better than ${formatVersionName(other)}`;
+  const bound = findRiskRatioUpperBound(metric.mostInformativeStream.evidence) ?? Infinity;
   if (bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
-  return isInformativeUpperBound(bound * computeFailureRatio(shown.reference), shown.reference)
+  return isInformativeUpperBound(bound * computeFailureRatio(counts[other]), counts[other])
     ? formatConfidenceBound(bound, versionUnderTest)
     : NO_USEFUL_BOUND_TEXT;
 };
@@ -374,12 +433,12 @@ const MAX_REPORTED_RISK_RATIO = 10;
 const isInformativeUpperBound = (maxRate: number, reference: RequestCounts): boolean =>
   maxRate < (computeFailureRatio(reference) + 1) / 2;
 
-/**
- * True if the other version fails at least twice as often as the version under test, with enough failures to rule out
- * chance.
- */
-const isClearlyBetterThanOtherVersion = ({ subject, reference }: Pick<Evidence, 'subject' | 'reference'>): boolean =>
-  reference.failures >= 20 &&
+/** The reference needs `referenceFailures`, and at its rate the subject would have had `expectedFailures`. */
+const BETTER = { factor: 2, referenceFailures: 20, expectedFailures: 10 } as const;
+
+/** True if the reference fails at least twice as often, and not just by a few failures. Only wording depends on it. */
+const isClearlyBetter = (subject: RequestCounts, reference: RequestCounts): boolean =>
+  reference.failures >= BETTER.referenceFailures &&
   subject.requests > 0 &&
-  (2 * subject.failures) / subject.requests <= reference.failures / reference.requests &&
-  (subject.requests * reference.failures) / reference.requests >= 10;
+  (BETTER.factor * subject.failures) / subject.requests <= reference.failures / reference.requests &&
+  (subject.requests * reference.failures) / reference.requests >= BETTER.expectedFailures;

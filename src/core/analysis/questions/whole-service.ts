@@ -15,6 +15,8 @@ const MAX_COMPARED_RATIO = 0.5;
 const MIN_FAILURES = { service: 5, canary: 2, alone: 3 } as const;
 /** A version has recovered once it has served enough requests for this many failures at the degraded level. */
 const MIN_AVOIDED_FAILURES = 2;
+/** Two versions are about equally bad if the better one has at least this part of their pooled failure ratio. */
+const MIN_PART_OF_POOLED_RATIO = 1 / 4;
 
 /** The failed or slow requests of both versions, and what stable's history allows. */
 export interface ServiceWindows {
@@ -36,33 +38,43 @@ export interface ServiceWindows {
 /** What the canary does while stable is degraded, and the highest share of failed or slow requests so far. */
 export type ServiceAnswer = Pick<Degradation, 'canary' | 'ratio'>;
 
+/**
+ * Returns the binomial log-likelihood ratio of the observed failure ratio to `ratio`, with a burst counted as one
+ * failure. It is 0 if the two are equal, and grows in both directions: 5 failures in 100 against 1% give about 4.
+ */
 const scoreDistance = (counts: RequestCounts, ratio: number, dispersion: number): number =>
   (counts.requests * computeKlDivergence(computeFailureRatio(counts), ratio)) / dispersion;
 
+/** True if the failure ratio is above `limit`, and chance does not explain that. */
 export const isClearlyAbove = (counts: RequestCounts, limit: number, dispersion: number): boolean =>
   computeFailureRatio(counts) > limit && scoreDistance(counts, limit, dispersion) >= MIN_LOG_ODDS_DEGRADED;
 
-/** A version without requests has not recovered. */
+/** True if a version is within `limit`, in so many requests that it would have failed some at `degradedRatio`. */
 const hasRecovered = (counts: RequestCounts, limit: number, degradedRatio: number): boolean =>
   computeFailureRatio(counts) <= limit && counts.requests * degradedRatio >= MIN_AVOIDED_FAILURES;
 
-/** Two versions that are about equally bad pool their requests, and so show a degradation sooner than either alone. */
+/** True if the versions are about equally bad, and together exceed the limit. Pooled requests show that sooner. */
 const areBothDegraded = ({ usualRatio, limit, dispersion, stable, canary }: ServiceWindows): boolean => {
   const service = addRequestCounts(canary, stable);
   if (service.failures < MIN_FAILURES.service || canary.failures < MIN_FAILURES.canary) return false;
   const halfwayToLimit = (usualRatio + limit) / 2;
   const lowerRatio = Math.min(computeFailureRatio(canary), computeFailureRatio(stable));
-  if (lowerRatio < Math.max(halfwayToLimit, computeFailureRatio(service) / 4)) return false;
+  if (lowerRatio < Math.max(halfwayToLimit, computeFailureRatio(service) * MIN_PART_OF_POOLED_RATIO)) return false;
   // At a high weight stable has few requests. One stray failure there must not turn a bad canary into an incident.
   return isClearlyAbove(service, limit, dispersion) && isClearlyAbove(stable, halfwayToLimit, dispersion);
 };
 
+/** True if stable is clearly above its limit, and neither one burst nor one sick pod explains that. */
 const isStableBroken = ({ limit, dispersion, stable, stableCuts }: ServiceWindows): boolean =>
   stable.failures >= MIN_FAILURES.service &&
   isClearlyAbove(stable, limit, dispersion) &&
   stableCuts.every((cut) => computeFailureRatio(cut) > limit);
 
-/** A broken stable excuses nothing, so the canary is held to the limit that stable's history sets. */
+/**
+ * Returns the canary's health by the limit that stable's history sets, because a broken stable excuses nothing. A
+ * `degraded` canary stays so until it is back at the usual ratio, and a `healthy` one until it clearly fails. To become
+ * `healthy`, it must be within the limit, in enough requests to rule out that it fails as often as stable.
+ */
 const judgeCanary = (windows: ServiceWindows, previous: ServiceAnswer | null): ServiceAnswer['canary'] => {
   const { usualRatio, limit, dispersion, stable, canary, canarySinceOnset } = windows;
   if (previous?.canary === 'degraded' && !hasRecovered(canary, usualRatio, previous.ratio)) return 'degraded';
@@ -90,13 +102,11 @@ export const findDegradation = (windows: ServiceWindows, previous: ServiceAnswer
   const earlierRatio = previous?.ratio ?? 0;
   if (areBothDegraded(windows))
     return { canary: 'degraded', ratio: Math.max(earlierRatio, computeFailureRatio(service)) };
+  if (isStableBroken(windows))
+    return { canary: judgeCanary(windows, previous), ratio: Math.max(earlierRatio, computeFailureRatio(stable)) };
 
-  const isBroken = isStableBroken(windows);
-  if (!isBroken) {
-    if (previous === null || hasRecovered(stable, limit, earlierRatio)) return null;
-    // A healthy canary with most of the traffic also makes the service look well, while stable is still broken.
-    if (previous.canary === 'degraded' && hasRecovered(service, limit, earlierRatio)) return null;
-  }
-  const ratio = isBroken ? Math.max(earlierRatio, computeFailureRatio(stable)) : earlierRatio;
-  return { canary: judgeCanary(windows, previous), ratio };
+  if (previous === null || hasRecovered(stable, limit, earlierRatio)) return null;
+  // The pooled requests can end only a shared degradation. A healthy canary with most traffic hides a broken stable.
+  if (previous.canary === 'degraded' && hasRecovered(service, limit, earlierRatio)) return null;
+  return { canary: judgeCanary(windows, previous), ratio: earlierRatio };
 };

@@ -18,8 +18,8 @@ const MIN_ROUNDS = { suspect: 3, gross: 20, moderate: 80 } as const;
 /** A slowdown is fading if its later half has less than this share of the extra latency of its earlier half. */
 const MAX_FADED_SHARE = 0.85;
 /**
- * A moderate slowdown has failed to fade only if this many standard errors cannot hide that it did. Noise must not excuse
- * it for ever, so there are fewer once all windows are filled.
+ * A moderate slowdown has failed to fade only if this many standard errors cannot hide that it did. Noise must not
+ * excuse it for ever, so there are fewer once all windows are filled.
  */
 const TREND_STANDARD_ERRORS = { early: 3, late: 1 } as const;
 /** The requests of one round are sent over a second, so they date the start of their pod that roughly. */
@@ -36,6 +36,7 @@ const addWindows = (a: LatencyWindow, b: LatencyWindow): LatencyWindow => ({
   squaredDifferences: a.squaredDifferences + b.squaredDifferences,
 });
 
+/** Adds a round to the newest window, or starts a window if that is full. Only the latest windows are kept. */
 const appendRound = (windows: readonly LatencyWindow[], round: LatencyWindow): readonly LatencyWindow[] => {
   const last = windows.at(-1);
   if (last !== undefined && last.rounds < ROUNDS_PER_WINDOW) return windows.with(-1, addWindows(last, round));
@@ -57,6 +58,7 @@ export const addLatencyRound = (
   const { canary = [], stable = [] } = Object.groupBy(results, ({ version }) => version);
   if (canary.length === 0 || stable.length === 0) return before;
   const getPodStart = ({ podAgeMs }: LoadRequestResult): Ms => at - podAgeMs;
+  // The measurement starts again with the pods that answer now, if the measured ones have gone.
   const arePodsGone = before === undefined || at - before.updatedAt > MAX_POD_SILENCE_MS;
   const { podsSince, windows } = arePodsGone
     ? { podsSince: Math.min(...canary.map(getPodStart)), windows: [] }
@@ -76,6 +78,10 @@ export interface LoadMeans extends Readonly<Record<VersionRole, Ms>> {
   readonly variance: number;
 }
 
+/**
+ * Returns the means of all rounds in the windows, which hold sums, or null without any round. As in a paired t-test,
+ * `variance` is the squared standard error of the mean of the rounds' differences.
+ */
 export const computeLoadMeans = (windows: readonly LatencyWindow[]): LoadMeans | null => {
   const { rounds, canaryMs, stableMs, squaredDifferences } = windows.reduce(addWindows, NO_ROUNDS);
   if (rounds === 0) return null;
@@ -85,6 +91,7 @@ export const computeLoadMeans = (windows: readonly LatencyWindow[]): LoadMeans |
   return { rounds, canary, stable, variance: varianceOfRound / Math.max(1, rounds - 1) };
 };
 
+/** True if the canary's mean exceeds stable's by more than the tolerances, and chance does not explain that. */
 const isSlower = ({ rounds, canary, stable, variance }: LoadMeans): boolean => {
   const increase = canary - stable;
   const minIncrease = computeMinIncrease(stable, RELEVANT_SLOWDOWN.ms);
@@ -93,7 +100,10 @@ const isSlower = ({ rounds, canary, stable, variance }: LoadMeans): boolean => {
   );
 };
 
-/** True if the extra latency has not faded, even if `standardErrors` are taken off it. */
+/**
+ * True if the canary's extra latency has not faded, even if `standardErrors` are taken off it. After 100 ms extra, it
+ * must still be 85 ms. The error is that of `later - 0.85 * earlier`, for independent halves.
+ */
 const hasStayedSlow = (earlier: LoadMeans, later: LoadMeans, standardErrors: number): boolean => {
   const fadedMs = MAX_FADED_SHARE * (earlier.canary - earlier.stable);
   const errorMs = Math.sqrt(later.variance + MAX_FADED_SHARE ** 2 * earlier.variance);
@@ -106,7 +116,10 @@ export interface LoadSlowdown {
   readonly means: LoadMeans;
 }
 
-/** Returns null unless the canary is slower than stable by more than the tolerances. */
+/**
+ * Returns the slowdown in the later half of the windows, or null if it is within the tolerances. It is `lasting` if it
+ * has not faded since the earlier half. A gross one needs fewer rounds for that, and gets no allowance for noise.
+ */
 export const findLoadSlowdown = (windows: readonly LatencyWindow[]): LoadSlowdown | null => {
   const middle = Math.floor(windows.length / 2);
   const earlier = computeLoadMeans(windows.slice(0, middle));

@@ -9,25 +9,21 @@ import type { RouteLatency } from '../../windows/route-latencies.ts';
 import { computeAddedLatency, listRouteLatencies } from '../../windows/route-latencies.ts';
 import type { AnalysisContext, ScoredMetric } from '../scored-metric.ts';
 import { compareMeanLatency } from './mean-latency.ts';
-import { MIN_SLOWDOWN_REQUESTS, type Slowdown } from './slowdown.ts';
+import { getMeanSlowdown, MIN_SLOWDOWN_REQUESTS } from './slowdown.ts';
 
-export const findMeanSlowdown = ({ slowdown: state }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null => {
-  if (state === null || state.kind === 'none') return null;
-  return state.slowdown.kind === 'mean' ? state.slowdown : null;
-};
-
+/** Formats a latency that is in the histogram's unit, as milliseconds if that unit is known. */
 const formatLatency = (spec: PlannedLatency, value: number): string => {
   const ms = getMsPerHistogramUnit(spec);
   return ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
 };
 
 /**
- * Formats the means of the slow route, or else the recent means of all routes: " on `/cart`: canary 80 ms, stable 40
- * ms".
+ * Returns the text that follows "mean latency", such as " on `/cart`: canary 80 ms, stable 40 ms". It has the means of
+ * the slowdown, or else the recent means of all routes.
  */
 export const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
   const { spec, state } = metric;
-  const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latencyProfiles?.decayedCounts ?? {});
+  const means = getMeanSlowdown(metric.slowdown) ?? compareMeanLatency(state.latencyProfiles?.decayedCounts ?? {});
   if (spec.kind !== 'latency' || means === null) return ': not measured yet';
   const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
   const [canary, stable] =
@@ -35,11 +31,11 @@ export const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: 
   return `${where}: canary ${formatLatency(spec, canary)}, stable ${formatLatency(spec, stable)}`;
 };
 
-/** Returns a sentence to append to the rates of slow requests, if the mean is also higher. */
-export const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): string =>
-  metric.isMeanLatencyStrongest || findMeanSlowdown(metric) === null
-    ? ''
-    : `. Mean latency${formatMeanLatencies(metric, context)}`;
+/** Returns `Mean latency: canary…` if the mean is higher, unless the verdict already begins with it. Else null. */
+export const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): string | null =>
+  metric.isMeanLatencyStrongest || getMeanSlowdown(metric.slowdown) === null
+    ? null
+    : `Mean latency${formatMeanLatencies(metric, context)}`;
 
 const computeSlowdownFactor = ({ canaryMean, stableMean }: RouteLatency): number => canaryMean / stableMean;
 
@@ -53,21 +49,19 @@ const findSlowRoute = (routes: readonly RouteLatency[]): RouteLatency | null => 
 };
 
 /**
- * Returns a sentence to append if the slowdown is on one route. It uses the counts of the whole rollout, because the
- * pods after a control can fail the analysis before they have served that route often enough.
+ * Returns "Mean latency on `/cart` in this rollout: canary 900 ms (8 requests), stable 90 ms" if one route stands out,
+ * or null. It uses the counts of the whole rollout, because the pods after a control can fail the analysis before they
+ * have served that route often enough.
  */
-export const describeSlowRoute = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
+export const describeSlowRoute = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string | null => {
   const { spec, state, repairedShares } = metric;
-  if (spec.kind !== 'latency' || versionUnderTest !== 'canary' || state.counts === undefined) return '';
+  if (spec.kind !== 'latency' || versionUnderTest !== 'canary' || state.counts === undefined) return null;
   // A route that the canary repairs is slower only because stable fails fast on it.
   const routes = listRouteLatencies(state.counts, MIN_SLOWDOWN_REQUESTS);
   const slowRoute = findSlowRoute(routes.filter(({ route }) => !repairedShares?.has(route)));
-  if (slowRoute === null) return '';
+  if (slowRoute === null) return null;
   const { route, canaryRequests, canaryMean, stableMean } = slowRoute;
   const canaryText = `${formatLatency(spec, canaryMean)} (${formatCount(canaryRequests)} requests)`;
-  return `. Mean latency on ${quoteRouteLabel(route)} in this rollout: canary ${canaryText}, stable ${formatLatency(spec, stableMean)}`;
+  const stableText = formatLatency(spec, stableMean);
+  return `Mean latency on ${quoteRouteLabel(route)} in this rollout: canary ${canaryText}, stable ${stableText}`;
 };
-
-/** Like `describeSlowRoute`, for a verdict whose mean latencies may already name a route. */
-export const describeUnnamedSlowRoute = (metric: ScoredMetric, context: AnalysisContext): string =>
-  findMeanSlowdown(metric)?.route ? '' : describeSlowRoute(metric, context);

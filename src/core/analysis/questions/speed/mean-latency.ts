@@ -1,4 +1,5 @@
-// Compares the mean latency of both versions, route by route and over all routes.
+// Compares the mean latency of both versions, route by route and over all routes. A profile holds sums over the
+// requests of the version under test, and the other version's sums scaled to as many requests on each route.
 
 import { LATENCY_SUM_KEY, REQUESTS_KEY, WARM_UP_KEY } from '../../../../base/model/count-keys.ts';
 import { getRouteCount, listCountedRoutes, type RouteCounts } from '../../../../base/model/readings.ts';
@@ -20,7 +21,7 @@ const SPREAD_WITHOUT_BUCKETS = 1;
 /** The lower confidence bound of an increase is this many standard errors below it. */
 const STANDARD_ERRORS = 3;
 
-/** Returns the smallest increase of a mean that matters. `floor` is the tolerance in milliseconds, in the mean's unit. */
+/** Returns the smallest increase of a mean that matters: 30% of it, and at least `floor`, in the mean's unit. */
 export const computeMinIncrease = (mean: number, floor: number): number =>
   Math.max(floor, (RELEVANT_SLOWDOWN.factor - 1) * mean);
 
@@ -43,7 +44,10 @@ export interface MeanLatencyComparison {
   readonly explainedIncrease?: number;
 }
 
-/** Returns the mean and variance of one version's latency on a route. `toKey` selects that version's counts. */
+/**
+ * Returns the mean and variance of one version's latency on a route. `toKey` selects that version's sums. The variance
+ * is E[x²] - E[x]², with each request at the middle of its bucket.
+ */
 const measureRouteLatency = (profile: RouteCounts, route: string, toKey: (countName: string) => string) => {
   const requests = getRouteCount(profile, REQUESTS_KEY, route);
   const getPerRequest = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
@@ -54,6 +58,10 @@ const measureRouteLatency = (profile: RouteCounts, route: string, toKey: (countN
   return { mean, variance: Math.max(bucketVariance, (minSpread * mean) ** 2) };
 };
 
+/**
+ * Returns both means on a route, and the variance of their difference. As in Welch's test, that is the sum of each
+ * mean's variance. The reference's scrapes are scaled from m requests to n, so its mean has σ² · Σ(n² / m) / (Σn)².
+ */
 const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLatencyComparison => {
   const requests = getRouteCount(profile, REQUESTS_KEY, route);
   const tested = measureRouteLatency(profile, route, (countName) => countName);
@@ -71,7 +79,7 @@ export const listRouteMeanLatencies = (profile: RouteCounts): readonly MeanLaten
     .map((route) => compareRouteMeanLatency(profile, route))
     .filter(({ requests }) => requests > 0);
 
-/** Combines routes into one comparison, in which each counts by its share of the requests. */
+/** Returns the routes' stratified mean. Each counts by its share of the requests, and its variance by the square. */
 export const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLatencyComparison => {
   const requests = sumBy(routes, (route) => route.requests);
   const getShare = (route: MeanLatencyComparison): number => route.requests / requests;
@@ -96,6 +104,6 @@ export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison 
  * very slow requests.
  */
 export const computeWarmUpAllowance = (profile: RouteCounts): number => {
-  const allowance = getRouteCount(profile, WARM_UP_KEY, '');
-  return allowance === 0 ? 0 : allowance * (compareMeanLatency(profile)?.referenceMean ?? 0);
+  const multiplesOfMean = getRouteCount(profile, WARM_UP_KEY, '');
+  return multiplesOfMean === 0 ? 0 : multiplesOfMean * (compareMeanLatency(profile)?.referenceMean ?? 0);
 };

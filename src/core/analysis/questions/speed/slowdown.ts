@@ -1,5 +1,8 @@
 // Decides whether a slowdown is large enough to matter, and whether it lasts. The evidence score alone cannot, because
 // a change from 21 ms to 24 ms can move every request across a bucket boundary.
+//
+// A profile holds the subject's requests, latency sums and slow requests, and the reference's figures scaled to as many
+// requests. Latencies are in the histogram's unit. A repaired request is one that only stable fails.
 
 import { REQUESTS_KEY, toSlowCountKey } from '../../../../base/model/count-keys.ts';
 import type { LatencyProfiles } from '../../../../base/model/metric.ts';
@@ -27,8 +30,11 @@ const MIN_TAIL_SHARE = 0.005;
 export const MIN_SLOWDOWN_REQUESTS = 5;
 /** The log-likelihood ratios at which too many requests are significant, in the tail and above the user's `bound`. */
 const MIN_LOG_ODDS = { tail: Math.log(1000), bound: Math.log(5) } as const;
-/** A request that stable failed may take a second on the canary, or this multiple of stable's mean if that is longer. */
+/** A repaired request may take a second on the canary, or this multiple of stable's mean if that is longer. */
 const MAX_REPAIRED_LATENCY = { ms: 1_000, factor: 10 } as const;
+/** Beside a repair and at the user's `bound`, slow requests may number `factor` times the expected ones + `plus`. */
+const REPAIR_MARGIN = { factor: 1.2, plus: 1 } as const;
+const BOUND_MARGIN = { factor: 1.1, plus: 0.5 } as const;
 
 export type Slowdown =
   /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
@@ -42,6 +48,15 @@ export type Slowdown =
  */
 export type SlowdownState =
   { readonly kind: 'none' } | { readonly kind: 'warming' | 'lasting'; readonly slowdown: Slowdown };
+
+/** Returns the slowdown if it was found in the mean latency, or null if there is none or it is in the tail. */
+export const getMeanSlowdown = (state: SlowdownState | null): Extract<Slowdown, { kind: 'mean' }> | null => {
+  if (state === null || state.kind === 'none') return null;
+  return state.slowdown.kind === 'mean' ? state.slowdown : null;
+};
+
+/** Returns the route if the slowdown is in the mean latency of one route, or null. */
+export const getSlowedRoute = (state: SlowdownState | null): string | null => getMeanSlowdown(state)?.route || null;
 
 /** For each route that the canary repairs, the share of its requests that only stable fails. */
 type RepairedShares = ReadonlyMap<string, number>;
@@ -63,6 +78,7 @@ interface SlowdownThreshold {
   readonly minUnrepairedScore: number;
 }
 
+/** Returns the threshold of a `confirmed` slowdown. If the histogram's unit is unknown, only relative limits apply. */
 const buildSlowdownThreshold = (
   spec: PlannedLatency,
   repairedShares: RepairedShares,
@@ -79,6 +95,7 @@ const buildSlowdownThreshold = (
   };
 };
 
+/** Lists the bucket bounds of the reference. A key such as `reference:>0.25` gives 0.25. */
 const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] => {
   const prefix = toReferenceVersionCountKey('>');
   return Object.keys(profile)
@@ -99,19 +116,20 @@ const countReferenceMisses = (profile: RouteCounts, bound: number, repairedShare
   return misses;
 };
 
-/** True if more requests exceed some bound than stable's slow ones and the repaired ones together, with 20% to spare. */
+/** True if, by a Poisson test, more requests exceed some bound than stable's slow and the repaired ones explain. */
 const hasSlowedUnrepairedRequests = (
   profile: RouteCounts,
   { repairedShares, minUnrepairedScore }: SlowdownThreshold,
 ): boolean =>
   listReferenceLatencyBounds(profile).some((bound) => {
-    const allowed = 1.2 * countReferenceMisses(profile, bound, repairedShares) + 1;
+    const allowed = REPAIR_MARGIN.factor * countReferenceMisses(profile, bound, repairedShares) + REPAIR_MARGIN.plus;
     return scorePoissonExcess(countSlowRequests(profile, bound), allowed) > minUnrepairedScore;
   });
 
 /**
- * Lists the routes whose means can be compared. A route's mean may rise because the canary does the work for requests
- * that stable fails, unless other requests have slowed down too.
+ * Lists each route's means, except where stable fails so often that its mean says nothing. A mean may rise because the
+ * canary does the work for repaired requests, unless others have slowed down too. If 2% are repaired and each may take
+ * a second, the `explainedIncrease` is 20 ms.
  */
 const listComparableRoutes = (profile: RouteCounts, threshold: SlowdownThreshold): readonly MeanLatencyComparison[] => {
   const { repairedShares, maxRepairedLatency } = threshold;
@@ -126,7 +144,10 @@ const listComparableRoutes = (profile: RouteCounts, threshold: SlowdownThreshold
   return routes;
 };
 
-/** `warmUpLatency` is the extra latency per request that the pods' warm-up may explain. */
+/**
+ * True if the subject's mean exceeds the reference's by more than the tolerances, with the threshold's certainty.
+ * Repairs are allowed for, and so is `warmUpLatency`, the extra latency per request that a warm-up may explain.
+ */
 const isMeanSlower = (
   { requests, testedMean, referenceMean, variance, explainedIncrease = 0 }: MeanLatencyComparison,
   warmUpLatency: number,
@@ -149,6 +170,7 @@ const toMeanSlowdown = ({ route, testedMean, referenceMean }: MeanLatencyCompari
   referenceMean,
 });
 
+/** Returns a slowdown of the mean over all routes or, with `byRoute`, of the first slow route. Otherwise null. */
 const findMeanLatencySlowdown = (
   profile: RouteCounts,
   threshold: SlowdownThreshold,
@@ -158,6 +180,7 @@ const findMeanLatencySlowdown = (
   if (routes.length === 0) return null;
   const allRoutes = combineRouteLatencies(routes);
   const warmUpLatency = computeWarmUpAllowance(profile) / allRoutes.requests;
+  // A route gets its own multiple of the warm-up. The empty route stands for all requests, so its multiple is 1.
   const routeFactors = new Map([...Object.entries(threshold.routeFactors ?? {}), ['', 1]]);
   const isRouteSlower = (comparison: MeanLatencyComparison): boolean => {
     const assumedFactor = assumeRouteFactor(comparison.referenceMean, allRoutes.referenceMean);
@@ -174,7 +197,7 @@ const findMeanLatencySlowdown = (
 
 /**
  * True if the version under test has more requests above `bound` than the other version has above `lowerBound`. A small
- * shift across one bucket boundary cannot cause that.
+ * shift across one bucket boundary cannot cause that. The excess is tested by a binomial log-likelihood ratio.
  */
 const isTailSlower = (
   profile: RouteCounts,
@@ -187,8 +210,9 @@ const isTailSlower = (
   if (slowRequests < Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * requests)) return false;
 
   const expected = countReferenceMisses(profile, lowerBound, repairedShares);
-  // The margin is at most 2% of all requests, because long polls can make `expected` very large.
+  // The margin is 50% of `expected`, but at most 2% of all requests, because long polls can make `expected` very large.
   const margin = Math.min(expected / 2, requests / 50) + 1;
+  // A warm-up must add at least the gap between the bounds to each request that it moves across both.
   const slowedByWarmUp = computeWarmUpAllowance(profile) / (bound - lowerBound);
   const allowed = expected + margin + slowedByWarmUp;
   if (slowRequests <= allowed) return false;
@@ -196,7 +220,7 @@ const isTailSlower = (
   return certainty === 'estimated' || logOdds >= MIN_LOG_ODDS.tail;
 };
 
-/** Compares each pair of bucket bounds that are further apart than the tolerances. */
+/** Returns a slowdown if the tail is slower for any two bucket bounds that are further apart than the tolerances. */
 const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null => {
   const referenceBounds = listReferenceLatencyBounds(profile);
   for (const bound of listCountedBounds(profile))
@@ -207,6 +231,7 @@ const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThresh
   return null;
 };
 
+/** Returns a slowdown if, by a Poisson test, more requests exceed the user's `bound` than are allowed, or null. */
 const findSlowdownAboveBound = (
   profile: RouteCounts,
   bound: number,
@@ -214,11 +239,16 @@ const findSlowdownAboveBound = (
 ): Slowdown | null => {
   // A warm-up is assumed to add at least a quarter of the bound to each request that it makes slow.
   const slowedByWarmUp = computeWarmUpAllowance(profile) / (bound / 4);
-  const allowed = 1.1 * (countReferenceMisses(profile, bound, repairedShares) + slowedByWarmUp) + 0.5;
+  const expected = countReferenceMisses(profile, bound, repairedShares) + slowedByWarmUp;
+  const allowed = BOUND_MARGIN.factor * expected + BOUND_MARGIN.plus;
   const minLogOdds = certainty === 'estimated' ? 0 : MIN_LOG_ODDS.bound;
   return scorePoissonExcess(countSlowRequests(profile, bound), allowed) > minLogOdds ? { kind: 'tail' } : null;
 };
 
+/**
+ * Returns the first slowdown in a profile: above the user's `bound`, in the mean, or in the tail. Returns null if there
+ * is none. If `bound` is the only one of the analysed `latencyBounds`, it alone decides.
+ */
 const findRelevantSlowdown = (
   { bound, signals }: PlannedLatency,
   latencyBounds: readonly (number | null)[],
@@ -230,7 +260,7 @@ const findRelevantSlowdown = (
     const isOnlyBound = latencyBounds.every((analysedBound) => analysedBound === bound);
     if (slowdown !== null || isOnlyBound) return slowdown;
   }
-  const byRoute = signals?.disabledChecks.includes('per-route') === false;
+  const byRoute = signals !== undefined && !signals.disabledChecks.includes('per-route');
   return findMeanLatencySlowdown(profile, threshold, byRoute) ?? findTailLatencySlowdown(profile, threshold);
 };
 
@@ -253,6 +283,11 @@ export interface SlowdownContext {
   readonly routeFactors?: WarmUp['routeFactors'];
 }
 
+/**
+ * Returns whether the subject has a slowdown that matters, and whether it lasts. It lasts if the requests since the
+ * pods last got faster (`settledCounts`) confirm it, or if the recent ones (`decayedCounts`) still show it after the
+ * maximum hold time. While a warm-up may explain it, it is only `warming`.
+ */
 export const classifySlowdown = (
   spec: PlannedLatency,
   { decayedCounts, allCounts, settledCounts }: LatencyProfiles,
@@ -275,6 +310,7 @@ export const classifySlowdown = (
   if (slowdown === null) return { kind: 'none' };
 
   // The requests from a finished warm-up cannot show that a slowdown lasts.
-  const mayBeWarmUp = mayStillWarmUp || (recentSlowdown === null && hasPodWarmedUp);
+  const restsOnOldRequests = recentSlowdown === null;
+  const mayBeWarmUp = mayStillWarmUp || (restsOnOldRequests && hasPodWarmedUp);
   return { kind: hasReachedMaxHold && !mayBeWarmUp ? 'lasting' : 'warming', slowdown };
 };

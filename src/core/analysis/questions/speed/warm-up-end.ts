@@ -22,7 +22,7 @@ const measureLevel = (extraLatency: readonly number[], from: number, to: number)
 
 /**
  * Returns the canary's latency as a multiple of stable's if it stays slow, although the old version got faster at the
- * same age. Otherwise returns null. Both arguments are extra latencies by age group.
+ * same age. Otherwise returns null. Both arguments are extra latencies by age group, where 0.5 is 1.5 times stable's.
  */
 export const findMissedWarmUp = (canary: readonly number[], oldVersion: readonly number[]): number | null => {
   const sharedGroups = Math.min(canary.length, oldVersion.length);
@@ -30,12 +30,15 @@ export const findMissedWarmUp = (canary: readonly number[], oldVersion: readonly
   const sharedAge = getAgeAfterGroups(sharedGroups);
   const canaryAge = getAgeAfterGroups(canary.length);
 
+  // A change is the latency in the later half of a life over that in the earlier half, so 0.5 means twice as fast.
   const canaryLevel = measureLevel(canary, canaryAge / 2, canaryAge);
   const canaryChange = canaryLevel / measureLevel(canary, 0, sharedAge / 2);
-  if (canaryChange < MAX_IMPROVED_SHARE) return null;
+  const isCanaryGettingFaster = canaryChange < MAX_IMPROVED_SHARE;
+  if (isCanaryGettingFaster) return null;
 
   const oldChange = measureLevel(oldVersion, sharedAge / 2, sharedAge) / measureLevel(oldVersion, 0, sharedAge / 2);
-  if (MIN_LAG * oldChange > Math.min(MAX_COUNTED_RISE, canaryChange)) return null;
+  const didOldVersionStaySlowToo = MIN_LAG * oldChange > Math.min(MAX_COUNTED_RISE, canaryChange);
+  if (didOldVersionStaySlowToo) return null;
 
   // Equal pods differ in speed, so the relevant factor must remain after the sampling error is taken off.
   const samplingError = computeSignificantFactor(canaryAge / 2, sharedAge / 2);
