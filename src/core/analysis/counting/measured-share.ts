@@ -18,14 +18,14 @@ import { getPodFirstSeenTime } from './increments.ts';
 import { listFirstPodScrapeTimes } from './step-traffic.ts';
 
 type RequestsByVersion = ShareMeasurement['earlierRequests'];
+/** The time of each pod's first scrape. The lists are empty if the series name no pods. */
+type FirstScrapes = Readonly<Record<VersionRole, readonly Ms[]>>;
 type PolledScrapes = Pick<PollCounts, 'readings' | 'counterGap' | 'hasUnreadFirstValues'>;
 
 const VERSIONS: readonly VersionRole[] = ['canary', 'stable'];
 const NO_REQUESTS: RequestsByVersion = { canary: 0, stable: 0 };
 
-/**
- * Estimates each version's requests in a period from the request rates of its pods. Returns zeros if a pod is missing.
- */
+/** Estimates each version's requests in a period from its pods' request rates. Returns zeros if a pod is missing. */
 const estimatePeriodRequests = ({ readyPods, podTallies }: SharePeriod): RequestsByVersion => {
   const rates = { canary: 0, stable: 0 };
   for (const version of VERSIONS) {
@@ -38,7 +38,7 @@ const estimatePeriodRequests = ({ readyPods, podTallies }: SharePeriod): Request
   return { canary: rates.canary * ms, stable: rates.stable * ms };
 };
 
-/** `readyPods` is null if the series name no pods. Any tally is then enough. */
+/** True if a version has a tally for each ready pod. If the series name no pods (null), any tally is enough. */
 const coversEveryPodOnce = (tallies: readonly PodRequestTally[], readyPods: number | null): boolean => {
   if (readyPods === null) return tallies.length > 0;
   // More serving pods than ready ones means that a pod was replaced, and that its traffic would count twice.
@@ -46,6 +46,7 @@ const coversEveryPodOnce = (tallies: readonly PodRequestTally[], readyPods: numb
   return tallies.length >= readyPods && servingPods <= readyPods;
 };
 
+/** Returns each version's requests in all periods of the step, without the provisional scrapes. */
 const sumMeasuredRequests = ({ earlierRequests, period }: ShareMeasurement): RequestsByVersion => {
   const current = estimatePeriodRequests(period);
   return { canary: earlierRequests.canary + current.canary, stable: earlierRequests.stable + current.stable };
@@ -73,19 +74,17 @@ const countReadyPods = (observation: Observation, version: VersionRole, firstScr
   return Math.max(ready, Math.min(replicas, firstScrapes.length, ready + newPods));
 };
 
-const listFirstScrapes = (rollout: Rollout, metric: MetricState): Readonly<Record<VersionRole, readonly Ms[]>> => ({
+const listFirstScrapes = (rollout: Rollout, metric: MetricState): FirstScrapes => ({
   canary: listFirstPodScrapeTimes(rollout, metric, 'canary'),
   stable: listFirstPodScrapeTimes(rollout, metric, 'stable'),
 });
 
-const countReadyPodsByVersion = (
-  observation: Observation,
-  firstScrapes: ReturnType<typeof listFirstScrapes>,
-): SharePeriod['readyPods'] => ({
+const countReadyPodsByVersion = (observation: Observation, firstScrapes: FirstScrapes): SharePeriod['readyPods'] => ({
   canary: countReadyPods(observation, 'canary', firstScrapes.canary),
   stable: countReadyPods(observation, 'stable', firstScrapes.stable),
 });
 
+/** True if the route is not the desired one, or if a known number of ready pods differs from the period's. */
 const hasClusterChanged = (period: SharePeriod, observation: Observation, ready: SharePeriod['readyPods']): boolean =>
   !observation.hasDesiredTraffic ||
   VERSIONS.some((version) => (period.readyPods[version] ?? ready[version]) !== ready[version]);
@@ -108,10 +107,55 @@ const listMeasurableScrapes = (
   return tallies;
 };
 
+const createPeriod = (readyPods: SharePeriod['readyPods'], since: Ms): SharePeriod => ({
+  readyPods,
+  since,
+  podTallies: [],
+  talliesSincePoll: [],
+});
+
 /**
- * Adds one query's scrapes to the measurement. A version's entry is null if the query had no usable data for it. A new
- * period begins if the pods or the weight have changed, or if a counter has lost requests.
+ * Returns the measurement with a period that is valid now. A new one begins after any change of the pods or the route.
+ * The old period's final scrapes move to `earlierRequests`, unless a counter has lost requests in it.
  */
+const continueOrRestartPeriod = (
+  measurement: ShareMeasurement | undefined,
+  observation: Observation,
+  firstScrapes: FirstScrapes,
+  { weightVerifiedAt, areRequestsLost }: { readonly weightVerifiedAt: Ms; readonly areRequestsLost: boolean },
+): ShareMeasurement => {
+  const readyPods = countReadyPodsByVersion(observation, firstScrapes);
+  const earlierRequests = measurement?.earlierRequests ?? NO_REQUESTS;
+  const period = measurement?.period ?? createPeriod(readyPods, weightVerifiedAt);
+  // `resetMetricForNewStep` clears the measurement for each new step, so no step inherits another weight's requests.
+  // A running step verifies its own weight again after the canary is scaled up, and its earlier requests still apply.
+  // The shift to 100% is also verified without a reset, but the last step has recorded its share by then.
+  const wasWeightVerifiedAgain = weightVerifiedAt > period.since;
+  if (!areRequestsLost && !wasWeightVerifiedAgain && !hasClusterChanged(period, observation, readyPods))
+    return { earlierRequests, period: { ...period, readyPods } };
+
+  const lastNewPodAt = Math.max(...firstScrapes.canary, ...firstScrapes.stable);
+  const unchangedSince = Math.max(observation.polledAt, weightVerifiedAt, lastNewPodAt);
+  return {
+    earlierRequests: areRequestsLost ? earlierRequests : sumMeasuredRequests({ earlierRequests, period }),
+    period: createPeriod(readyPods, unchangedSince),
+  };
+};
+
+/**
+ * Adds scrapes to a period. A scrape is provisional, in `talliesSincePoll`, until a later poll of the cluster has found
+ * no change. It then becomes final, in `podTallies`.
+ */
+const addScrapesToPeriod = (period: SharePeriod, added: readonly PodRequestTally[], polledAt: Ms): SharePeriod => {
+  const scrapes = [...period.talliesSincePoll, ...added];
+  return {
+    ...period,
+    podTallies: mergeTalliesByPod([...period.podTallies, ...scrapes.filter(({ to }) => to <= polledAt)]),
+    talliesSincePoll: scrapes.filter(({ to }) => to > polledAt),
+  };
+};
+
+/** Adds one query's scrapes to the measurement. A version's entry is null if the query had no usable data for it. */
 export const updateShareMeasurement = (
   rollout: Rollout,
   metric: MetricState,
@@ -120,28 +164,13 @@ export const updateShareMeasurement = (
   const { observation, stage } = rollout;
   if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
   const firstScrapes = listFirstScrapes(rollout, metric);
-  const readyPods = countReadyPodsByVersion(observation, firstScrapes);
-  const startPeriod = (since: Ms): SharePeriod => ({ readyPods, since, podTallies: [], talliesSincePoll: [] });
-  let earlierRequests = metric.shareMeasurement?.earlierRequests ?? NO_REQUESTS;
-  let period = metric.shareMeasurement?.period ?? startPeriod(stage.verifiedAt);
-
-  const areRequestsLost = VERSIONS.some((version) => polls[version]?.counterGap === 'lost');
-  const isWeightNew = stage.verifiedAt > period.since;
-  if (areRequestsLost || isWeightNew || hasClusterChanged(period, observation, readyPods)) {
-    if (!areRequestsLost) earlierRequests = sumMeasuredRequests({ earlierRequests, period });
-    const lastNewPodAt = Math.max(...firstScrapes.canary, ...firstScrapes.stable);
-    period = startPeriod(Math.max(observation.polledAt, stage.verifiedAt, lastNewPodAt));
-  }
-
-  const { since } = period;
-  const newScrapes = VERSIONS.flatMap((version) => listMeasurableScrapes(metric, version, polls[version], since));
-  const scrapes = [...period.talliesSincePoll, ...newScrapes];
-  // A scrape is final once a later poll of the cluster has found no change.
-  const finalScrapes = scrapes.filter(({ to }) => to <= observation.polledAt);
-  const talliesSincePoll = scrapes.filter(({ to }) => to > observation.polledAt);
-  const podTallies = mergeTalliesByPod([...period.podTallies, ...finalScrapes]);
-  period = { readyPods, since, podTallies, talliesSincePoll };
-  return { ...metric, shareMeasurement: { earlierRequests, period } };
+  const { earlierRequests, period } = continueOrRestartPeriod(metric.shareMeasurement, observation, firstScrapes, {
+    weightVerifiedAt: stage.verifiedAt,
+    areRequestsLost: VERSIONS.some((version) => polls[version]?.counterGap === 'lost'),
+  });
+  const scrapes = VERSIONS.flatMap((version) => listMeasurableScrapes(metric, version, polls[version], period.since));
+  const extendedPeriod = addScrapesToPeriod(period, scrapes, observation.polledAt);
+  return { ...metric, shareMeasurement: { earlierRequests, period: extendedPeriod } };
 };
 
 /** True if the last poll found a change, or a pod that is starting and may have become ready since. */
@@ -160,7 +189,7 @@ const toCanaryShare = ({ canary, stable }: RequestsByVersion): BasisPoints | nul
 
 const MAX_SHARE_UNCERTAINTY: BasisPoints = 200;
 
-/** Probes do not follow the weight, so the share is unknown if it depends on whether the app counts them. */
+/** True if the step's share depends on whether the assumed probes were users. Probes do not follow the weight. */
 const doesShareDependOnProbes = ({ step: { canary, stable } }: MetricState): boolean => {
   const withoutProbes = toCanaryShare({ canary: canary.requests, stable: stable.requests });
   const withProbes = toCanaryShare({
@@ -172,8 +201,10 @@ const doesShareDependOnProbes = ({ step: { canary, stable } }: MetricState): boo
 
 /** Chance moves the share among fewer requests by many points, so it must not stand for a step that had far more. */
 const MIN_MEASURED_REQUESTS = 250;
+/** In a quiet step, it is enough to have measured this share of its requests. */
+const MIN_MEASURED_SHARE_OF_STEP = 1 / 4;
 
-/** Returns the canary's share of the requests at the current weight, or null if no period could be measured. */
+/** Returns the canary's share of the requests at the current weight, or null if too few could be measured. */
 export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {
   if (metric.shareMeasurement === undefined || doesShareDependOnProbes(metric)) return null;
   const { earlierRequests, period } = metric.shareMeasurement;
@@ -182,7 +213,9 @@ export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): Bas
   const podTallies = mergeTalliesByPod([...period.podTallies, ...latest]);
   const withLatest = sumMeasuredRequests({ earlierRequests, period: { ...period, podTallies } });
   const withoutLatest = sumMeasuredRequests(metric.shareMeasurement);
-  const minRequests = Math.min(MIN_MEASURED_REQUESTS, (metric.step.canary.requests + metric.step.stable.requests) / 4);
+  const stepRequests = metric.step.canary.requests + metric.step.stable.requests;
+  const minRequests = Math.min(MIN_MEASURED_REQUESTS, MIN_MEASURED_SHARE_OF_STEP * stepRequests);
+  // The last scrapes can void the period, if they show one serving pod too many.
   const requests = [withLatest, withoutLatest].find(({ canary, stable }) => canary + stable > minRequests);
   return requests === undefined ? null : toCanaryShare(requests);
 };

@@ -85,7 +85,7 @@ export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState
   shareMeasurement: undefined,
   queryWindow: metric.queryWindow && emptyQueryWindow(metric.queryWindow),
   stepHistogram: undefined,
-  // Flagger and Argo Rollouts raise the weight although a measurement fails, which must not renew `failure-limit`.
+  // Flagger and Argo Rollouts raise the weight while a failing metric is `held`. That must not renew `failure-limit`.
   failedInStep: metric.verdict.kind === 'held' ? metric.failedInStep : 0,
 });
 
@@ -120,8 +120,8 @@ export const getVersionUnderTest = (rollout: Rollout): VersionRole =>
   rollout.phase === 'promoting' && rollout.promotion.committedAt !== null ? 'stable' : 'canary';
 
 /**
- * Missing data can arrive with any scrape, so it is polled again after half a scrape interval, limited to between 0.5s
- * and 2s.
+ * Returns half a scrape interval, limited to between 0.5s and 2s, because missing data can arrive with any scrape.
+ * `minWindowMs` is four scrape intervals.
  */
 const getNoDataRetryMs = ({ plan }: Rollout): Ms => Math.min(2_000, Math.max(500, plan.timings.minWindowMs / 8));
 
@@ -135,7 +135,7 @@ export const markMetricWithoutData = (rollout: Rollout, metric: MetricState, rea
   noDataReason: reason,
 });
 
-/** Describes why a sample cannot be used, or returns null if it can. */
+/** Says why a sample cannot be used, such as "only stale data from the canary", or returns null if it can. */
 export const describeUnusableSample = (sample: Sample | undefined, version: VersionRole): string | null => {
   if (sample === undefined) return `no query result for the ${version}`;
   if (sample.kind === 'error') return sample.message;

@@ -61,11 +61,15 @@ export const wasPodScrapedBetween = (series: readonly Series[], pod: string | nu
  */
 const hasCanaryHadTestTraffic = ({ plan, step }: Rollout): boolean => {
   const hasTests = plan.smokeTests !== undefined || plan.workflows !== undefined || plan.load !== undefined;
-  return step <= 0 && (hasTests || plan.target.preview?.pod === null);
+  const servesPreview = plan.target.preview?.pod === null;
+  const isAtFirstStep = step <= 0;
+  return isAtFirstStep && (hasTests || servesPreview);
 };
 
 export interface NewSeriesOptions {
+  /** True for a series that began at zero in this rollout. Unset if that is unknown. */
   readonly isNew?: (series: Series) => boolean;
+  /** If set, a new series' first value is analysed, as requests that arrived after this time. */
   readonly firstValueSince?: Ms | undefined;
 }
 
@@ -78,9 +82,12 @@ export const buildUpdatedStableSeriesOptions = (
   { cursors }: MetricState,
   { since, signals }: { since: Ms; signals: Signals | undefined },
 ): NewSeriesOptions => {
-  // Pods that served users during the update have counted requests before `since`. A resumed job cannot know which.
-  const hasServedEarlier = isStableUpdatedUnderTraffic(plan) || Object.keys(cursors).length === 0;
-  if (committedAt === null || hasServedEarlier || signals?.podLabel == null) return {};
+  // Cursors are not saved, so a job without any cannot know which pods are new, or what they served before `since`.
+  const hasReadNoSeries = Object.keys(cursors).length === 0;
+  // Pods that served users during the update have counted requests before `since`.
+  const mayHaveServedEarlier = isStableUpdatedUnderTraffic(plan) || hasReadNoSeries;
+  const namesAppPods = signals?.podLabel != null;
+  if (committedAt === null || mayHaveServedEarlier || !namesAppPods) return {};
   const isOnUpdatedPod = ({ pod }: Series): boolean => {
     const firstSeenAt = getPodFirstSeenTime(cursors, 'stable', pod);
     return firstSeenAt === null || firstSeenAt > committedAt;
@@ -88,28 +95,40 @@ export const buildUpdatedStableSeriesOptions = (
   return { isNew: isOnUpdatedPod, firstValueSince: since };
 };
 
+/** True if a canary pod's series must have begun in this rollout if it has no point before `since`. */
+const areCanaryPodSeriesNew = (
+  { plan }: Rollout,
+  { sampledAt, cursors }: MetricState,
+  stableSeries: readonly Series[],
+  since: Ms,
+): boolean => {
+  // A provider that has earlier points of stable would also have those of an earlier canary pod.
+  const hasEarlierPoints = stableSeries.some(({ points }) => (points[0]?.[0] ?? since) < since);
+  // Cursors are not saved, so a metric that has a sample but no cursors was sampled by an earlier job.
+  const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
+  const didJobCreatePods =
+    !isResumed && getWorkloadKind(plan.target).canarySource !== 'borrowed' && plan.controller === undefined;
+  return hasEarlierPoints || didJobCreatePods;
+};
+
 /**
- * Returns the options for counting series that begin in this rollout. A new series' first scrape is analysed only if
- * the metric comes from a preset, because presets exclude health probes. A custom `failures` selector may include the
- * failing probes of a starting pod.
+ * Returns the options for counting the canary's series that begin in this rollout. Their first values are not analysed
+ * after test traffic, nor without `signals`, because the failing probes of a starting pod cannot be subtracted then.
  */
 export const buildNewSeriesOptions = (
   rollout: Rollout,
-  { sampledAt, cursors }: MetricState,
+  metric: MetricState,
   { stable, since, signals }: { stable: Sample | undefined; since: Ms; signals: Signals | undefined },
 ): NewSeriesOptions => {
-  const { target, timings, controller } = rollout.plan;
+  const { target, timings } = rollout.plan;
   const stableSeries = listRequestSeries(stable);
-  // A provider that has earlier points of stable would also have those of an earlier canary pod.
-  const hasEarlierPoints = stableSeries.some(({ points }) => (points[0]?.[0] ?? since) < since);
-  const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
-  const didJobCreatePods =
-    !isResumed && getWorkloadKind(target).canarySource !== 'borrowed' && controller === undefined;
+  const arePodSeriesNew = areCanaryPodSeriesNew(rollout, metric, stableSeries, since);
   const isNew = ({ pod, points }: Series): boolean => {
     const isFromCanaryPod =
       signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) : signals.podLabel !== null;
-    if (isFromCanaryPod) return hasEarlierPoints || didJobCreatePods;
-    // A router's series is new if an earlier scrape of the same router lacked it.
+    if (isFromCanaryPod) return arePodSeriesNew;
+    // A router's series is new if an earlier scrape of the same router lacked it. Stable's series show those scrapes.
+    // Points that are less than half an interval apart belong to the same scrape.
     const absentUntil = (points[0]?.[0] ?? 0) - timings.counterIntervalMs / 2;
     return wasPodScrapedBetween(stableSeries, pod, 0, absentUntil);
   };

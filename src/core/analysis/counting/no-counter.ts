@@ -7,6 +7,8 @@ import { findBusiestPoints } from './quality.ts';
 const MAX_PROMETHEUS_REPLICAS = 3;
 /** A series must change its value at least this often before it can be rejected for not being a counter. */
 const MIN_VALUE_CHANGES = 8;
+/** A series with fewer distinct values for each supposed process is taken for a gauge that repeats itself. */
+const MIN_VALUES_PER_PROCESS = 3;
 
 /**
  * True if a series cannot be a counter. A counter only drops when its process restarts, and then to near zero. A series
@@ -34,9 +36,10 @@ export const isNonCounterSeries = ({ points }: Pick<Series, 'points'>): boolean 
  */
 const looksLikeInterleavedCounters = (values: readonly number[]): boolean => {
   const processes = measureLongestDecreasingSubsequence(values);
-  return processes <= Math.sqrt(values.length) && new Set(values).size >= 3 * processes;
+  return processes <= Math.sqrt(values.length) && new Set(values).size >= MIN_VALUES_PER_PROCESS * processes;
 };
 
+/** Returns the length of the longest strictly decreasing subsequence, by patience sorting. 5, 9, 4, 7, 2 gives 3. */
 const measureLongestDecreasingSubsequence = (values: readonly number[]): number => {
   // For each length, `ends` holds the highest last value of any decreasing subsequence of that length.
   const ends: number[] = [];

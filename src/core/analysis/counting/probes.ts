@@ -37,6 +37,7 @@ interface ProbeOptions {
  * also includes the probes of this period.
  */
 const TARGET_DISCOVERY_MS: Ms = 10_000;
+/** A scrape that covers less time than this is taken for one of the action's own direct scrapes. */
 const MAX_DIRECT_READING_MS: Ms = 5_000;
 /** The status that frameworks return to a readiness probe while they start. */
 const NOT_READY_STATUS = '503';
@@ -61,7 +62,23 @@ const listMatchingCounts = (counts: RouteCounts, route: string | null, status: s
     .sort((a, b) => Number(a.countRoute !== '') - Number(b.countRoute !== '') || b.count - a.count);
 };
 
-/** Removes up to `maxRequests` requests from one scrape: successes without a `status`, on any route for null. */
+/**
+ * Limits a histogram's slow requests, whose keys are `>BOUND ROUTE`, to the requests that are left. A histogram does
+ * not show how long the probes took. They count as its fastest requests, which may be slow too.
+ */
+const capSlowRequests = (reading: ScrapeReading, slowKeys: readonly string[]): ScrapeReading => {
+  const counts = { ...reading.counts };
+  for (const key of slowKeys) {
+    const [, route] = parseCountKey(key);
+    counts[key] = Math.min(counts[key] ?? 0, getRouteCount(counts, REQUESTS_KEY, route));
+  }
+  return { ...reading, failures: reading.failures.map((count) => Math.min(count, reading.requests)), counts };
+};
+
+/**
+ * Returns a scrape without up to `maxRequests` of its requests with this route and status. They leave each count that
+ * includes them. A null `route` means any route, and no `status` means successes.
+ */
 const subtractRequests = (
   reading: ScrapeReading,
   maxRequests: number,
@@ -84,16 +101,9 @@ const subtractRequests = (
     removedFailures += failures;
   }
   const requests = reading.requests - (maxRequests - remaining);
-  const slowCounts = Object.entries(counts).filter(([key]) => key.startsWith('>'));
-  if (slowCounts.length === 0)
-    return { ...reading, requests, failures: reading.failures.map((count) => count - removedFailures), counts };
-
-  // A histogram does not show how long the probes took. They count as its fastest requests, which may be slow too.
-  for (const [key, slowCount] of slowCounts) {
-    const [, countRoute] = parseCountKey(key);
-    counts[key] = Math.min(slowCount, getRouteCount(counts, REQUESTS_KEY, countRoute));
-  }
-  return { ...reading, requests, failures: reading.failures.map((count) => Math.min(count, requests)), counts };
+  const slowKeys = Object.keys(counts).filter((key) => key.startsWith('>'));
+  if (slowKeys.length > 0) return capSlowRequests({ ...reading, requests, counts }, slowKeys);
+  return { ...reading, requests, failures: reading.failures.map((count) => count - removedFailures), counts };
 };
 
 const OVERSUBTRACTED_KEY = 'oversubtracted';
@@ -108,13 +118,13 @@ export const wereUsersSubtracted = (cursors: Cursors, version: VersionRole): boo
 
 /**
  * Returns the probes to subtract. A client that calls as regularly as a probe looks like one in stable's history, but
- * it follows the weight. An inferred probe is therefore dropped once any pod goes without it for two periods.
+ * it follows the weight. An inferred probe is therefore dropped for good once it stops on any pod for two periods.
  */
 const dropDisprovedProbes = (
   probes: readonly CountedProbe[],
   reading: ScrapeReading,
   memory: PollMemory,
-  { pod, scrapeRequests }: { readonly pod: string; readonly scrapeRequests: number },
+  { pod, scrapeRequests }: ProbedPod,
 ): readonly CountedProbe[] => {
   for (const { route, intervalMs, isStartup, isInferred } of probes) {
     if (!isInferred || isStartup) continue;
@@ -128,6 +138,7 @@ const dropDisprovedProbes = (
   return probes.filter(({ route, isInferred }) => !isInferred || !memory.has(`disproved-probe|${route}`));
 };
 
+/** Returns the requests that a scrape itself adds to the counters. It is 1 if the app may count its scrapes. */
 const countRequestsPerScrape = ({ scrapeCounting }: Signals, memory: PollMemory): number =>
   scrapeCounting === 'not-counted' || memory.has(SCRAPES_NOT_COUNTED_KEY) ? 0 : 1;
 
@@ -147,13 +158,14 @@ interface DueRequests {
   readonly isStarting: boolean;
   /** The requests for the metrics themselves, which have no route. */
   readonly scrapeRequests: number;
-  /** The probes that the previous scrape lacked. */
+  /** The probes that were due in the previous scrape, but not subtracted from it. It may be a fraction. */
   readonly backlog: number;
 }
 
 /**
- * Subtracts the probes that are due on one route, and returns how many of them the scrape lacked. A starting pod also
- * gets its startup probes, and may answer any probe with a 503.
+ * Subtracts the probes that are due on one route, and returns the remainder as `missing`. In 15s, 1.5 probes with a
+ * period of 10s are due, so 1 is subtracted and 0.5 are missing. A starting pod also gets its startup probes, and may
+ * answer any probe with a 503.
  */
 const subtractProbesOnRoute = (
   reading: ScrapeReading,
@@ -172,9 +184,48 @@ const subtractProbesOnRoute = (
   return { rest, missing: Math.max(0, due - subtracted) };
 };
 
+interface ProbedPod extends Pick<DueRequests, 'isStarting' | 'scrapeRequests'> {
+  /** The pod's version and name, under which the memory knows it. */
+  readonly pod: string;
+  readonly isFirstScrape: boolean;
+}
+
 /**
- * Subtracts the expected probes and metrics scrapes from one scrape of a pod. If an idle pod has counted too few of
- * them, `memory` records that users were subtracted in their place.
+ * Subtracts the due requests on each route, and carries the missing ones over to the pod's next scrape.
+ * `isBacklogFull` is true if a route lacked more than may be carried over.
+ */
+const subtractProbesWithBacklog = (
+  reading: ScrapeReading,
+  probes: readonly CountedProbe[],
+  memory: PollMemory,
+  { pod, isFirstScrape, isStarting, scrapeRequests }: ProbedPod,
+): { readonly users: ScrapeReading; readonly isBacklogFull: boolean } => {
+  const durationMs = reading.to - reading.from;
+  const probedMs = isFirstScrape ? durationMs + TARGET_DISCOVERY_MS : durationMs;
+  // After a pod's first direct scrape the backlog is smaller, because the allowance for discovery would cost it users.
+  const maxBacklogPerProbe = isFirstScrape && durationMs < MAX_DIRECT_READING_MS ? 1 : MAX_BACKLOG_PER_PROBE;
+  let isBacklogFull = false;
+  let users = reading;
+  // The null route is always visited, because the scrapes themselves are subtracted there.
+  for (const route of new Set([...probes.map((probe) => probe.route), null])) {
+    const routeProbes = probes.filter((probe) => probe.route === route);
+    const probeCount = routeProbes.length;
+    const backlogKey = `backlog|${pod}|${route}`;
+    // A new pod begins with a backlog of one request for each probe.
+    const backlog = Math.min(MAX_BACKLOG_PER_PROBE * probeCount, memory.getAmount(backlogKey) ?? probeCount);
+    const due = { probedMs, isStarting, scrapeRequests, backlog };
+    const { rest, missing } = subtractProbesOnRoute(users, route, routeProbes, due);
+    users = rest;
+    const maxBacklog = maxBacklogPerProbe * probeCount;
+    memory.remember(backlogKey, { amount: Math.min(maxBacklog, missing) });
+    if (missing > maxBacklog) isBacklogFull = true;
+  }
+  return { users, isBacklogFull };
+};
+
+/**
+ * Returns one scrape of a pod without the expected probes and metrics scrapes. `memory` records whether the pod has
+ * been scraped and has served a user, and which expectations it has disproved.
  */
 const subtractProbes = (
   reading: ScrapeReading,
@@ -190,28 +241,13 @@ const subtractProbes = (
   // without any proves that this app does not count them.
   const disprovesScrapes = isIdle && !isFirstScrape && isScrapeCountingUnknown(signals, memory);
   if (disprovesScrapes) memory.remember(SCRAPES_NOT_COUNTED_KEY);
-  const scrapeRequests = countRequestsPerScrape(signals, memory);
-  const probes = dropDisprovedProbes(signals.probes, reading, memory, { pod, scrapeRequests });
 
-  const durationMs = reading.to - reading.from;
-  const probedMs = isFirstScrape ? durationMs + TARGET_DISCOVERY_MS : durationMs;
-  // After a pod's first direct scrape the backlog is smaller, because the allowance for discovery would cost it users.
-  const maxBacklogPerProbe = isFirstScrape && durationMs < MAX_DIRECT_READING_MS ? 1 : MAX_BACKLOG_PER_PROBE;
-  let hasExpectedTooMany = disprovesScrapes;
-  let users = reading;
-  for (const route of new Set([...probes.map((probe) => probe.route), null])) {
-    const routeProbes = probes.filter((probe) => probe.route === route);
-    const probeCount = routeProbes.length;
-    const backlogKey = `backlog|${pod}|${route}`;
-    const backlog = Math.min(MAX_BACKLOG_PER_PROBE * probeCount, memory.getAmount(backlogKey) ?? probeCount);
-    const due = { probedMs, isStarting, scrapeRequests, backlog };
-    const { rest, missing } = subtractProbesOnRoute(users, route, routeProbes, due);
-    users = rest;
-    const maxBacklog = maxBacklogPerProbe * probeCount;
-    memory.remember(backlogKey, { amount: Math.min(maxBacklog, missing) });
-    if (isIdle && missing > maxBacklog) hasExpectedTooMany = true;
-  }
+  const probedPod = { pod, isFirstScrape, isStarting, scrapeRequests: countRequestsPerScrape(signals, memory) };
+  const probes = dropDisprovedProbes(signals.probes, reading, memory, probedPod);
+  const { users, isBacklogFull } = subtractProbesWithBacklog(reading, probes, memory, probedPod);
 
+  // If the app does not count all that was expected, the pod's earlier scrapes lost users in its place.
+  const hasExpectedTooMany = disprovesScrapes || (isIdle && isBacklogFull);
   if (hasExpectedTooMany && !isStarting) memory.remember(`${OVERSUBTRACTED_KEY}|${version}`);
   memory.remember(`scraped|${pod}`);
   if (users.requests > 0) memory.remember(`served|${pod}`);
@@ -241,7 +277,7 @@ const subtractSmokeTests = (
   return rest;
 };
 
-/** Among frequent direct scrapes, Prometheus's scrape is one more request with a fixed period. */
+/** Lists Prometheus's scrape as one more periodic probe if the readings come from the more frequent direct scrapes. */
 const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
   const { directScrape, probes } = signals;
   if (directScrape === undefined) return signals;
@@ -255,7 +291,8 @@ const isGuessingScrapes = (signals: Signals, memory: PollMemory): boolean =>
 
 /**
  * Returns the part of a subtraction that rests on the guess that the app counts its probes. That excludes a starting
- * pod's 503s, and the scrapes that are proven or that an interval without requests would have disproved.
+ * pod's 503s, and the scrapes that are proven or that an interval without requests would have disproved. If a 503, a
+ * proven scrape and 2 more successes were subtracted from `reading` to give `users`, those 2 are returned.
  */
 const selectAssumedProbes = (
   reading: ScrapeReading,
@@ -276,16 +313,23 @@ const selectAssumedProbes = (
   };
 };
 
+/** Counts the requests that one scrape lost on a guess: its assumed probes, and the scrape's own request. */
+const countGuessedRequests = (reading: ScrapeReading, users: ScrapeReading, isScrapeGuessed: boolean): number => {
+  const assumedProbes = users.assumedProbes?.requests ?? 0;
+  const wasScrapeSubtracted = users.requests + assumedProbes < reading.requests;
+  return assumedProbes + (wasScrapeSubtracted && isScrapeGuessed ? 1 : 0);
+};
+
 /**
- * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user
- * requests remain. `assumedScrapes` counts the probes and scrapes that were subtracted without proof that the app
- * counts them.
+ * Subtracts health probes, metrics scrapes and smoke tests from the counts of an app's pods, so that only user requests
+ * remain. `assumedScrapes` counts the probes and scrapes that were subtracted without proof that the app counts them.
  */
 export const withoutProbeRequests = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,
   { version, signals, smokeRequests, mayHaveHadTraffic = () => true }: ProbeOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors; readonly assumedScrapes: number } => {
+  // A null `podLabel` means that a router counts the requests, and probes do not pass through it.
   if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null)
     return { readings, cursors, assumedScrapes: 0 };
   const memory = createPollMemory(cursors);
@@ -296,11 +340,7 @@ export const withoutProbeRequests = (
     let users = subtractProbes(reading, memory, version, expected);
     const mayProbesBeUsers = isGuessingProbes(signals, cursors) && (users.requests > 0 || mayHaveHadTraffic(reading));
     if (mayProbesBeUsers) users = { ...users, assumedProbes: selectAssumedProbes(reading, users, expected, memory) };
-
-    const assumedProbes = users.assumedProbes?.requests ?? 0;
-    const wasScrapeSubtracted = users.requests + assumedProbes < reading.requests;
-    assumedScrapes += assumedProbes + (wasScrapeSubtracted && isGuessingScrapes(signals, memory) ? 1 : 0);
-
+    assumedScrapes += countGuessedRequests(reading, users, isGuessingScrapes(signals, memory));
     if (smokeRequests !== undefined) users = subtractSmokeTests(users, memory, smokeRequests, signals);
     userReadings.push(users);
   }

@@ -17,6 +17,7 @@ const MAX_POINTS = 40;
 
 const findHighestValue = (points: Series['points']): number => maxBy(points, ([, value]) => value);
 
+/** Returns the points of the series that reaches the highest value. */
 export const findBusiestPoints = (series: readonly Series[]): Series['points'] =>
   series.toSorted((a, b) => findHighestValue(b.points) - findHighestValue(a.points))[0]?.points ?? [];
 
@@ -27,23 +28,26 @@ const MAX_REPLICA_LAG_MS: Ms = 10_000;
 const MAX_FALLS_OF_ONE_RESTART = 4;
 
 /**
- * True if a counter keeps falling further than a lagging Prometheus replica or one restart explains. If two replicas
- * answer in turn, every second point still rises.
+ * True if a point is below an earlier one, and a lagging Prometheus replica cannot be the cause. Two replicas may
+ * answer in turn, so the point is compared with the latest that is at least two points and the whole lag older.
  */
+const isFall = (points: Series['points'], [at, value]: Series['points'][number], index: number): boolean => {
+  const candidates = points.slice(0, Math.max(0, index - 1));
+  const [, earlierValue = 0] = candidates.findLast(([earlier]) => earlier <= at - MAX_REPLICA_LAG_MS) ?? [];
+  return value < earlierValue;
+};
+
+/** True if a counter's falls are spread over more scrapes and more time than one restart explains. */
 const keepsFalling = (points: Series['points']): boolean => {
-  const falls = points.flatMap(([at, value], index) => {
-    const beforeLastPoint = points.slice(0, Math.max(0, index - 1));
-    const [, earlierValue = 0] = beforeLastPoint.findLast(([earlier]) => earlier <= at - MAX_REPLICA_LAG_MS) ?? [];
-    return value < earlierValue ? [{ at, index }] : [];
-  });
+  const falls = points.flatMap((point, index) => (isFall(points, point, index) ? [{ at: point[0], index }] : []));
   const [first, last] = [falls[0], falls.at(-1)];
   if (first === undefined || last === undefined) return false;
   return last.index - first.index >= MAX_FALLS_OF_ONE_RESTART && last.at - first.at > 2 * MAX_REPLICA_LAG_MS;
 };
 
 /**
- * After a restart, a counter begins near 0 and climbs by one scrape's requests. Shared counters leap instead. They fall
- * to a value that no new process could have, or rise as far in one scrape.
+ * Counts the scrapes in which a counter that has fallen gains over half of its highest value. A restarted one climbs
+ * from near 0, so 900, 5, 15 has no leap. Shared counters jump between workers, so 900, 100, 910, 700 has two.
  */
 const countLeaps = (points: Series['points']): number => {
   let [leaps, highest] = [0, 0];
@@ -74,7 +78,24 @@ const areManyShared = (pods: readonly Series['points'][]): boolean => {
 export const areCountersShared = (history: Sample | null): boolean =>
   areManyShared(groupByPod(listRequestSeries(history)).map(findBusiestPoints));
 
-/** Lowers the quality of a version's counts if this poll shows a reason. `hasDrop` is a fall that no restart explains. */
+/**
+ * Appends a sample's points to those that are kept for each pod's busiest series. `pointsOfPods` lists the results for
+ * the pods in this sample.
+ */
+const appendBusiestPoints = (before: MetricState['busiestPoints'], sample: Sample) => {
+  const busiestPoints = { ...before };
+  const pointsOfPods: Series['points'][] = [];
+  for (const series of groupByPod(listRequestSeries(sample))) {
+    const key = `${sample.version}|${series[0]?.pod ?? ''}`;
+    const points = findBusiestPoints(series);
+    const earlierPoints = (busiestPoints[key] ?? []).filter(([at]) => at < (points[0]?.[0] ?? 0));
+    busiestPoints[key] = [...earlierPoints, ...points].slice(-MAX_POINTS);
+    pointsOfPods.push(busiestPoints[key]);
+  }
+  return { busiestPoints, pointsOfPods };
+};
+
+/** Lowers the quality of a version's counts if this poll shows a reason. `hasDrop` is a fall without a restart. */
 export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: boolean): MetricState => {
   const { version } = sample;
   const lowerTo = (quality: CountQuality): MetricState['quality'] => ({
@@ -82,18 +103,10 @@ export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: b
     [version]: pickLowestQuality(metric.quality[version], quality),
   });
   if (sample.isPartial) return { ...metric, quality: lowerTo('sample') };
-  if (!hasDrop && metric.busiestPoints === undefined) return metric;
-
   // From the first drop on, each pod's points are kept, because one poll has too few to show shared counters.
-  const busiestPoints = { ...metric.busiestPoints };
-  const pointsOfPods: Series['points'][] = [];
-  for (const series of groupByPod(listRequestSeries(sample))) {
-    const key = `${version}|${series[0]?.pod ?? ''}`;
-    const points = findBusiestPoints(series);
-    const earlierPoints = (busiestPoints[key] ?? []).filter(([at]) => at < (points[0]?.[0] ?? 0));
-    busiestPoints[key] = [...earlierPoints, ...points].slice(-MAX_POINTS);
-    pointsOfPods.push(busiestPoints[key]);
-  }
+  const hasEverDropped = hasDrop || metric.busiestPoints !== undefined;
+  if (!hasEverDropped) return metric;
+  const { busiestPoints, pointsOfPods } = appendBusiestPoints(metric.busiestPoints, sample);
   if (areManyShared(pointsOfPods)) return { ...metric, busiestPoints, quality: lowerTo('unusable') };
   return { ...metric, busiestPoints, quality: lowerTo(hasDrop ? 'sample' : 'complete') };
 };
@@ -101,6 +114,7 @@ export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: b
 /** A single process counts all of its probes, and those before its first scrape too. */
 const MIN_SHARE_OF_PROBES = 0.75;
 
+/** Returns one pod's mean rate of the requests that were subtracted as not from users. It is NaN without scrapes. */
 const measureProbesPerMs = (scrapes: readonly ScrapeReading[]): number =>
   sumBy(scrapes, ({ requests, rawRequests = requests }) => rawRequests - requests) /
   sumBy(scrapes, ({ from, to }) => to - from);
@@ -111,7 +125,7 @@ const measureProbesPerMs = (scrapes: readonly ScrapeReading[]): number =>
  */
 export const mayCanaryHaveWorkers = ({ quality, recentScrapes }: MetricState): boolean => {
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
-  // A step from one worker's counters to another's can look like all probes and a stray user.
+  // A single increase may be the step from one worker's counters to another's, which looks like probes and a user.
   const mayBeStepBetweenWorkers = canary.length === 1 && sumBy(canary, ({ requests }) => requests) > 0;
   if (quality.canary !== 'complete' || mayBeStepBetweenWorkers) return true;
   return measureProbesPerMs(canary) < MIN_SHARE_OF_PROBES * measureProbesPerMs(stable);

@@ -42,6 +42,7 @@ export const parseBucketId = (id: string): { readonly bound: number; readonly hi
 
 interface ReadingOptions {
   readonly isHistogram: boolean;
+  /** One entry for each of a reading's `failures`. An error metric has the single entry null. */
   readonly latencyBounds: readonly (number | null)[];
   readonly signals: Signals | undefined;
   readonly listedRoutes: readonly string[];
@@ -102,8 +103,9 @@ const addRouteCount = ({ counts }: DraftReading, countName: string, route: strin
 };
 
 /**
- * Counts the requests of one histogram series that were slower than each bound. A version with different buckets is
- * read at its next higher bound, which never counts a fast request as slow.
+ * Adds one histogram series' slow requests to `draft.counts` at its own bounds, and to `draft.failures` at the analysed
+ * `latencyBounds`. `bucketCounts` holds the requests up to each bound. A version with different buckets is read at its
+ * next higher bound, which never counts a fast request as slow.
  */
 const addSlowRequestCounts = (
   draft: DraftReading,
@@ -146,7 +148,7 @@ export const mergeIncrementsByScrape = (
   const drafts = new Map<string, DraftReading>();
   const labelsById = new Map<string, RouteAndStatus>();
   const namedRoutes = new Set(listedRoutes);
-  /** Returns the scrape that an increment belongs to, with the route and status of its series. */
+  /** Finds or creates the scrape that an increment belongs to. The series' `route` is null if it counts probes. */
   const locate = ({ pod, from, to, seriesId }: Increment): RouteAndStatus & { readonly draft: DraftReading } => {
     const key = `${to}|${pod}`;
     const failures = latencyBounds.map(() => 0);

@@ -43,9 +43,11 @@ export const countUnsuccessfulResponses = (counts: RouteCounts, route: string | 
   countSymptom(counts, { countKind: FAILED_KEY, route }) +
   countSymptom(counts, { countKind: CLIENT_ERRORS_KEY, route });
 
+/** Turns each sequential test's failed or slow requests into a count without a route, which a symptom can name. */
 const toStreamCounts = (failures: readonly number[]): RouteCounts =>
   Object.fromEntries(failures.map((count, index) => [toCountKey(toStreamCountName(index), ''), count]));
 
+/** Sums the scrapes' counts by route, together with their failed or slow requests in each sequential test. */
 export const sumScrapeReadings = (readings: readonly ScrapeReading[]): RouteCounts =>
   addRouteCounts(readings.flatMap(({ counts, failures }) => [counts, toStreamCounts(failures)]));
 
@@ -56,7 +58,8 @@ export const sumReferenceCounts = ({ counts, streams, sickPod, versionUnderTest 
     return { ...counts?.canary, ...toStreamCounts(canaryFailures) };
   }
   const stable = counts?.stable ?? {};
-  // The counts start again when a sick pod is found, but the totals of the sequential tests go on.
+  // The counts start again when a sick pod is found, but the totals of the sequential tests go on. Their failure ratio
+  // is then applied to the requests in the counts, so that both figures are on the same scale.
   const countFailures = ({ total }: EvidenceStream): number =>
     sickPod === undefined ? total.stable.failures : computeFailureRatio(total.stable) * countAllRequests(stable);
   return { ...stable, ...toStreamCounts(streams.map(countFailures)) };
@@ -91,6 +94,7 @@ export const computeObservedMs = (metric: MetricState, since: Ms, scrapeMs: Ms):
   const targets = listScrapesByTarget(metric, () => true);
   const newest = maxBy(targets, getLastScrapeTime);
   const maxLagMs = MAX_SCRAPE_INTERVALS_APART * scrapeMs;
+  // A target whose scrapes have stopped, such as a deleted pod, is not waited for.
   const liveTargets = targets.filter((scrapes) => newest - getLastScrapeTime(scrapes) <= maxLagMs);
   const observedTimes = liveTargets.map((scrapes) => sumScrapedMs(scrapes.filter(({ from }) => from >= since)));
   return observedTimes.length === 0 ? 0 : Math.min(...observedTimes);

@@ -1,4 +1,5 @@
 // Keeps the requests that a recognised query's range covers. The range never reaches back before the current weight.
+// The window consists of slots, each with the requests of a few polls. `earlierCounts` sums those that have left it.
 
 import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { QueryWindow } from '../../../base/model/metric.ts';
@@ -25,11 +26,13 @@ export const sumUnjudgedSlots = (slots: QueryWindow['slots']): CountsPerVersion 
 export const sumReleaseCounts = ({ earlierCounts, slots }: QueryWindow): CountsPerVersion =>
   sumCountsPerVersion([earlierCounts, sumUnjudgedSlots(slots)]);
 
+/** Moves all slots out of the window. Their requests still count for the whole release. */
 export const emptyQueryWindow = (window: QueryWindow): QueryWindow => ({
   slots: [],
   earlierCounts: sumReleaseCounts(window),
 });
 
+/** Adds new requests to the last slot. They start a new slot if that one is full, or has failed a measurement. */
 export const addToQueryWindow = (window: QueryWindow, counts: CountsPerVersion, windowMs: Ms, now: Ms): QueryWindow => {
   const last = window.slots.at(-1);
   if (last === undefined || last.hasFailed || now - last.readAt >= SLOT_SHARE * windowMs)
@@ -37,7 +40,10 @@ export const addToQueryWindow = (window: QueryWindow, counts: CountsPerVersion, 
   return { ...window, slots: window.slots.with(-1, { ...last, counts: sumCountsPerVersion([last.counts, counts]) }) };
 };
 
-/** Drops the slots that are too old. The newest requests of `subject` stay, because silence does not end a breach. */
+/**
+ * Moves a slot out of the window once its end, one slot's length after `readAt`, is `windowMs` old. The newest requests
+ * of `subject` stay, because silence does not end a breach.
+ */
 export const slideQueryWindow = (window: QueryWindow, subject: VersionRole, windowMs: Ms, now: Ms): QueryWindow => {
   const newest = window.slots.findLast(({ counts }) => sumOverRoutes(counts[subject], REQUESTS_KEY) > 0);
   const slots = window.slots.filter((slot) => slot === newest || now - slot.readAt < (1 + SLOT_SHARE) * windowMs);

@@ -29,7 +29,8 @@ const mayOldVersionFailMoreOften = ({ counts }: MetricState): boolean => {
     events: sumOverRoutes(counts[version], FAILED_KEY),
     exposure: sumOverRoutes(counts[version], REQUESTS_KEY),
   });
-  return scoreHigherRate(toRate('stable'), toRate('canary'), 1) >= MIN_LOG_ODDS_OF_FIX;
+  const toleratedFactor = 1;
+  return scoreHigherRate(toRate('stable'), toRate('canary'), toleratedFactor) >= MIN_LOG_ODDS_OF_FIX;
 };
 
 /**
@@ -45,6 +46,7 @@ export const findStableUpdateWindow = (
   const { stage, plan } = rollout;
   const { committedAt } = rollout.promotion;
   if (version !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
+  // While the user's own deploy is awaited, stable may still run the old version, so the period has no end yet.
   if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
   // If the canary had all traffic, only requests that bypass the route reached the old version during the update. They
   // cannot make the new version look bad unless the old one failed more often.

@@ -25,9 +25,7 @@ const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, expectedRequests: 0, answe
  */
 const MAX_STRAY_REQUEST_SHARE = 0.03;
 
-/**
- * Lists when each of a version's pods was first scraped. The list is empty for a router's series, which name no pods.
- */
+/** Lists when each of a version's pods was first scraped. It is empty for a router's series, which name no pods. */
 export const listFirstPodScrapeTimes = (
   { plan, analysis }: Rollout,
   { cursors }: MetricState,
@@ -60,7 +58,7 @@ interface WeightPeriod {
   readonly weight: number;
 }
 
-/** Returns when a step's own weight began. During a trickle, it has not begun yet. */
+/** Returns when a step's own weight was verified. Until then, it returns the step's start, or Infinity in a trickle. */
 const getStepWeightStart = (step: Rollout['record']['steps'][number]): Ms =>
   getStepWeightVerifiedAt(step) ?? (step.trickle ? Infinity : step.startedAt);
 
@@ -80,6 +78,7 @@ const listWeightPeriods = ({ record: { steps }, phase, traffic }: Rollout): Weig
     // Until a weight is confirmed, the router may still be sending the previous one.
     else periods.push({ ...range, step: null, weight: (steps[index - 1]?.weight ?? 0) / ALL_TRAFFIC });
   }
+  // After the steps, any weight below 100% is taken for 0.
   periods.push({ step: null, from: end, to: Infinity, weight: traffic.desired.canary === ALL_TRAFFIC ? 1 : 0 });
   return periods;
 };
@@ -104,13 +103,16 @@ const withPausedPeriods = (stepPeriods: readonly WeightPeriod[], { analysis }: R
  * stable's cookie later does too, but splitting that scrape by time still keeps the service's total right.
  */
 const didClientsKeepTheirVersion = ({ plan: { target }, record }: Rollout, { from }: ScrapeReading): boolean => {
+  // Without `sticky`, only the route's own session affinity can keep clients on a version.
   if (target.sticky === undefined) return hasStickySessions(target);
-  return from >= (record.steps.find(({ weight }) => weight > 0)?.verifiedAt ?? 0);
+  const firstWeightAt = record.steps.find(({ weight }) => weight > 0)?.verifiedAt ?? 0;
+  return from >= firstWeightAt;
 };
 
 /**
- * Estimates a version's requests in a time range with one canary weight. A scrape interval that spans two weights is
- * split in proportion to the traffic that each weight would send.
+ * Estimates a version's requests in `slice`, a part of one of the `periods`. A scrape that spans two weights is split
+ * in proportion to the traffic that each would send. With 5s at 10% and 5s at 30%, 40 canary requests split into 10 and
+ * 30. If clients kept their version, the scrape is split by time alone.
  */
 const estimateRequestsInTimeRange = (
   rollout: Rollout,
@@ -147,16 +149,19 @@ const getTimeAllTargetsWereScraped = (readings: readonly ScrapeReading[], scrape
  * can be below the stray share. With sticky sessions, one quiet client may be all that the canary has.
  */
 const MAX_STRAY_REQUESTS_PER_MINUTE = { pod: 120, sticky: 2 } as const;
+/** Splitting a scrape leaves fractions of requests. One of this size is no user, however few were expected. */
+const MAX_STRAY_FRACTION = 0.5;
 
+/** True if the canary's requests in its silence are few enough to be strays, both for its weight and for the time. */
 const isCanaryStillIdle = ({ plan, observation }: Rollout, silence: TrafficCounts['silence']): boolean => {
   const { pod, sticky } = MAX_STRAY_REQUESTS_PER_MINUTE;
   const perMinute = hasStickySessions(plan.target) ? sticky : pod * (observation?.canary?.ready || 1);
-  const maxByShare = Math.max(0.5, MAX_STRAY_REQUEST_SHARE * silence.expectedRequests);
+  const maxByShare = Math.max(MAX_STRAY_FRACTION, MAX_STRAY_REQUEST_SHARE * silence.expectedRequests);
   const maxByTime = 1 + (perMinute * silence.ms) / 60_000;
   return silence.answered <= Math.min(maxByShare, maxByTime);
 };
 
-/** Sums the time for which each of the canary's own pods was counted. A pod may have several scrape targets. */
+/** Sums the time in `slice` for which each canary pod was counted. A pod with several scrape targets counts once. */
 const sumCanaryPodMs = ({ plan }: Rollout, readings: readonly ScrapeReading[], slice: WeightPeriod): Ms => {
   const pods = groupByPod(readings.filter(({ pod }) => pod?.startsWith(`${plan.target.canaryDeployment}-`)));
   const sumScrapedMs = (scrapes: readonly ScrapeReading[]): Ms =>
@@ -164,34 +169,36 @@ const sumCanaryPodMs = ({ plan }: Rollout, readings: readonly ScrapeReading[], s
   return sumBy(pods, (scrapes) => Math.min(slice.to - slice.from, sumScrapedMs(scrapes)));
 };
 
-/** Adds requests to their step's totals, and to the canary's current silence, which ends once it answers enough. */
-const addRequestsToStepTraffic = (
-  rollout: Rollout,
-  before: TrafficCounts,
-  added: Required<StepTraffic>,
-  weight: number,
-): TrafficCounts => {
-  const { step, ms, canary, stable } = added;
-  const existing = before.countsByStep.find((entry) => entry.step === step);
+const addToStepTotals = (steps: TrafficCounts['countsByStep'], added: StepTraffic): TrafficCounts['countsByStep'] => {
+  const existing = steps.find(({ step }) => step === added.step);
   const next = {
-    step,
-    ms: (existing?.ms ?? 0) + ms,
-    canary: (existing?.canary ?? 0) + canary,
-    stable: (existing?.stable ?? 0) + stable,
+    step: added.step,
+    ms: (existing?.ms ?? 0) + added.ms,
+    canary: (existing?.canary ?? 0) + added.canary,
+    stable: (existing?.stable ?? 0) + added.stable,
     canaryPodMs: (existing?.canaryPodMs ?? 0) + added.canaryPodMs,
   };
+  return [...steps.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS);
+};
+
+/**
+ * Extends the time in which the canary has served no users, or ends it if the canary has answered enough. At a weight
+ * of 0.1, 90 requests to stable mean that the canary should have had 10.
+ */
+const extendSilence = (
+  rollout: Rollout,
+  before: TrafficCounts['silence'],
+  { ms, canary, stable }: StepTraffic,
+  weight: number,
+): TrafficCounts['silence'] => {
   // A queue is often empty between two batches, and a worker's silence says nothing then.
   const isQueueEmpty = isWorker(rollout.plan) && stable === 0;
   const silence = {
-    ms: before.silence.ms + (isQueueEmpty ? 0 : ms),
-    expectedRequests: before.silence.expectedRequests + (stable * weight) / (1 - weight),
-    answered: before.silence.answered + canary,
+    ms: before.ms + (isQueueEmpty ? 0 : ms),
+    expectedRequests: before.expectedRequests + (stable * weight) / (1 - weight),
+    answered: before.answered + canary,
   };
-  return {
-    ...before,
-    countsByStep: [...before.countsByStep.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS),
-    silence: isCanaryStillIdle(rollout, silence) ? silence : NO_SILENCE,
-  };
+  return isCanaryStillIdle(rollout, silence) ? silence : NO_SILENCE;
 };
 
 const canCountStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
@@ -206,8 +213,20 @@ const canCountStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric: Met
 };
 
 /**
+ * Lists the time from which each canary pod's counts are complete, or nothing if they always are. Unless probes are
+ * told apart, a pod's requests before its first scrape are left out, and that small loss would look like hangs. The
+ * counts also lack the time that `ignore-first` leaves out.
+ */
+const listCompleteCountStarts = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): readonly Ms[] => {
+  const { ignoreFirstMs } = rollout.plan.analysis;
+  const lacksFirstRequests = spec.work === 'requests' && spec.signals === undefined;
+  if (!lacksFirstRequests && ignoreFirstMs === 0) return [];
+  return listFirstPodScrapeTimes(rollout, metric, 'canary').map((at) => at + ignoreFirstMs);
+};
+
+/**
  * Returns the time range that both versions' scrapes cover and that was not counted yet, or null to wait for more
- * scrapes. A range that is empty is skipped for good.
+ * scrapes. The time before `from` is never counted, so an empty range skips all time up to `to`.
  */
 const findRangeToCount = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): { from: Ms; to: Ms } | null => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
@@ -217,17 +236,11 @@ const findRangeToCount = (rollout: Rollout, spec: PlannedCounter, metric: Metric
   const to = Math.min(getTimeAllTargetsWereScraped(canary, scrapeMs), getTimeAllTargetsWereScraped(stable, scrapeMs));
   if (to <= from) return null;
   // In the first scrape interval, some of stable's pods have no counts yet, and the total would come out too low.
-  if (metric.traffic === undefined && getNewestScrapeTime(metric) < from + scrapeMs) return null;
+  const isFirstRange = metric.traffic === undefined;
+  if (isFirstRange && getNewestScrapeTime(metric) < from + scrapeMs) return null;
   // The time in which a pod's scrapes fail is left out for both versions.
   if (countUnscrapedCanaryPods(rollout, metric, FAILED_SCRAPE_INTERVALS * scrapeMs) > 0) return { from: to, to };
-
-  // Unless probes are told apart, a pod's requests before its first scrape are left out, and that small loss would look
-  // like hangs. The counts also lack the time that `ignore-first` leaves out.
-  const { ignoreFirstMs } = rollout.plan.analysis;
-  const lacksFirstRequests = spec.work === 'requests' && spec.signals === undefined;
-  if (!lacksFirstRequests && ignoreFirstMs === 0) return { from, to };
-  const podStarts = listFirstPodScrapeTimes(rollout, metric, 'canary').map((at) => at + ignoreFirstMs);
-  return { from: Math.max(from, ...podStarts), to };
+  return { from: Math.max(from, ...listCompleteCountStarts(rollout, spec, metric)), to };
 };
 
 /**
@@ -240,7 +253,7 @@ export const countStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric:
   if (range === null) return metric;
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   const periods = withPausedPeriods(listWeightPeriods(rollout), rollout);
-  let traffic = metric.traffic ?? { countedUntil: 0, countsByStep: [], silence: NO_SILENCE };
+  let traffic: TrafficCounts = metric.traffic ?? { countedUntil: 0, countsByStep: [], silence: NO_SILENCE };
   for (const period of periods) {
     const slice = { ...period, from: Math.max(range.from, period.from), to: Math.min(range.to, period.to) };
     const isTrafficSplit = slice.weight > 0 && slice.weight < 1;
@@ -252,7 +265,8 @@ export const countStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric:
       stable: estimateRequestsInTimeRange(rollout, stable, 'stable', slice, periods),
       canaryPodMs: sumCanaryPodMs(rollout, canary, slice),
     };
-    traffic = addRequestsToStepTraffic(rollout, traffic, added, slice.weight);
+    const silence = extendSilence(rollout, traffic.silence, added, slice.weight);
+    traffic = { ...traffic, countsByStep: addToStepTotals(traffic.countsByStep, added), silence };
   }
   return { ...metric, traffic: { ...traffic, countedUntil: range.to } };
 };

@@ -13,14 +13,14 @@ import { withAssumedProbesAsUsers } from './assumed-probes.ts';
 const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 60_000;
 const LATENCY_SUM_PREFIX = toCountKey(LATENCY_SUM_KEY, '');
 
-/** This runs for every scrape of every pod, so it does not parse each key as `sumOverRoutes` does. */
+/** Returns a scrape's total latency. It runs for every scrape, so it does not parse each key like `sumOverRoutes`. */
 const sumLatency = ({ counts }: ScrapeReading): number => {
   let sum = 0;
   for (const key in counts) if (key.startsWith(LATENCY_SUM_PREFIX)) sum += counts[key] ?? 0;
   return sum;
 };
 
-/** Adds scrapes to the chart and to the step's latency. A recognised query shows its own values instead. */
+/** Returns the chart and the step's histogram with these scrapes added. A recognised query charts its own values. */
 export const recordReportFigures = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -60,7 +60,7 @@ export const addScrapesToTimeline = (
   return addToTimeline(timeline, version, periods);
 };
 
-/** Records a `query` metric's values for the time since its previous measurement, but for at most two intervals. */
+/** Charts a `query` metric's values since its previous measurement. After a gap, they cover only one interval. */
 export const addMeasurementToTimeline = (
   { intervalMs: everyMs, provider }: PlannedQuery,
   { timeline, sampledAt }: MetricState,
@@ -73,7 +73,7 @@ export const addMeasurementToTimeline = (
   return addValuesToTimeline(timeline, values, from, now);
 };
 
-/** Adds one measured value of each version to the chart. A version without a value gets a gap. */
+/** Charts each version's value as the mean of a single observation. A version without a value gets a gap. */
 export const addValuesToTimeline = (
   timeline: MetricTimeline | undefined,
   values: MetricState['lastValues'],

@@ -36,8 +36,9 @@ export const updateObservedTrafficShare = (metric: MetricState, gaps: readonly C
 };
 
 /**
- * Records one version's requests and scrapes, from which the observed traffic share is computed. Pods are scraped at
- * different moments, so scrapes are counted per pod and not by distinct timestamps.
+ * Adds one version's requests at the verified weight to the pending share. For the canary it also counts the scrapes,
+ * and those in a row without a request. Pods are scraped at different moments, so scrapes are counted per pod and not
+ * by distinct timestamps.
  */
 export const recordRequestsForTrafficShare = (
   metric: MetricState,
@@ -57,6 +58,7 @@ export const recordRequestsForTrafficShare = (
   return {
     ...metric,
     pendingShare: { ...pendingShare, scrapes: before.scrapes + Math.max(...scrapesPerPod) },
+    // The canary has only been idle for as many scrapes as every one of its pods has had.
     idleScrapes: requests > 0 ? 0 : metric.idleScrapes + Math.min(...scrapesPerPod),
   };
 };

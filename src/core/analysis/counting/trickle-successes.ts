@@ -15,32 +15,66 @@ import { measureTimeSpan } from './intervals.ts';
 /** The canary answers once this many of its requests have succeeded. */
 export const MIN_TRICKLE_SUCCESSES = 6;
 
+/**
+ * Sums the scrapes' requests, including their assumed probes. A request is a success unless it failed or its client
+ * gave up. With the `client-errors` check, a 3xx or 4xx counts in place of the latter. `probes` is the number of
+ * requests that may have been probes.
+ */
 export const sumSuccesses = (spec: PlannedCounter, scrapes: readonly ScrapeReading[]) => {
   const isUnsuccessful = isPresetCheckEnabled(spec.signals, 'client-errors') ? isClientError : isAbandonedStatus;
   const sum = { requests: 0, failures: 0, successes: 0, probes: 0 };
   for (const scrape of scrapes) {
     const { requests, failures, counts, pod, from, to } = withAssumedProbesAsUsers(scrape, 'counted');
+    // A latency metric's failures are only slow.
     const failed = spec.kind === 'counted' ? (failures[0] ?? 0) : 0;
     sum.requests += requests;
     sum.failures += failed;
     sum.successes += Math.max(0, requests - failed - sumMatchingCounts(counts, isUnsuccessful));
-    const possibleProbes = (PROBES_PER_POD_PER_SECOND * (to - from)) / 1_000;
-    sum.probes += spec.signals === undefined && pod !== null ? possibleProbes : requests - scrape.requests;
+    // Without `signals` no probes were subtracted, so a pod is taken to get the usual number.
+    const mayHoldAllProbes = spec.signals === undefined && pod !== null;
+    const assumedProbes = requests - scrape.requests;
+    sum.probes += mayHoldAllProbes ? (PROBES_PER_POD_PER_SECOND * (to - from)) / 1_000 : assumedProbes;
   }
   return sum;
 };
 
-/** Counts the recent successes in the canary's place, and those that the trickle's weight should have yielded. */
-export const countTrickleSuccesses = ({ plan }: Rollout, spec: PlannedCounter, metric: MetricState, since: Ms) => {
+/** The responses of the canary or a control since a given time. */
+interface TrickleCounts {
+  readonly requests: number;
+  readonly failures: number;
+  /** `successes` leaves out those that may have been probes, and `withProbes` keeps them. */
+  readonly successes: number;
+  readonly withProbes: number;
+  /** The successes that the trickle's weight should have yielded. */
+  readonly expected: number;
+  /** The time up to the canary's last scrape, or up to stable's if the canary has none. */
+  readonly scrapedMs: Ms;
+  readonly hasSeries: boolean;
+}
+
+const measureSuccessesPerSecond = (spec: PlannedCounter, scrapes: readonly ScrapeReading[]): number =>
+  scrapes.length === 0 ? 0 : (1_000 * sumSuccesses(spec, scrapes).successes) / measureTimeSpan(scrapes);
+
+/** Counts the recent responses in the canary's place. Stable has nearly all traffic, so it gives the service's rate. */
+export const countTrickleSuccesses = (
+  { plan }: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  since: Ms,
+): TrickleCounts => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
-  const own = canary.filter(({ to }) => to > since);
-  const until = (own.length > 0 ? own : stable).at(-1)?.to ?? since;
+  const scrapes = canary.filter(({ to }) => to > since);
+  const hasSeries = scrapes.length > 0;
+  const from = Math.max(since, scrapes[0]?.from ?? 0);
+  const until = (hasSeries ? scrapes : stable).at(-1)?.to ?? since;
   const weight = (plan.trickle?.weight ?? 0) / ALL_TRAFFIC;
-  const perSecond = stable.length === 0 ? 0 : (1_000 * sumSuccesses(spec, stable).successes) / measureTimeSpan(stable);
-  const expected = (perSecond * weight * Math.max(0, until - Math.max(since, own[0]?.from ?? 0))) / 1_000;
-  const { successes, probes, ...totals } = sumSuccesses(spec, own);
-  // The trickle outnumbers only the probes of the planned pods. A router's counters may come from more pods of its own.
-  const podShare = Math.min(1, (plan.steps[0]?.canaryReplicas ?? 1) / new Set(own.map(({ pod }) => pod)).size);
-  const responses = { successes: Math.max(0, successes - podShare * probes), withProbes: successes };
-  return { ...totals, ...responses, expected, scrapedMs: until - since, hasSeries: own.length > 0 };
+  const expected = (measureSuccessesPerSecond(spec, stable) * weight * Math.max(0, until - from)) / 1_000;
+
+  const { requests, failures, successes: withProbes, probes } = sumSuccesses(spec, scrapes);
+  // The trickle is sized to outnumber the probes of the planned canary pods, so only their share is subtracted. A
+  // router's series may name many more pods, whose supposed probes would cancel out every user.
+  const scrapedPods = new Set(scrapes.map(({ pod }) => pod)).size;
+  const plannedPodShare = Math.min(1, (plan.steps[0]?.canaryReplicas ?? 1) / scrapedPods);
+  const successes = Math.max(0, withProbes - plannedPodShare * probes);
+  return { requests, failures, successes, withProbes, expected, scrapedMs: until - since, hasSeries };
 };

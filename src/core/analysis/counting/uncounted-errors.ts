@@ -13,20 +13,26 @@ import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest, type SampleLookup } from './metric-state.ts';
 import { getLastPointTime, listRequestSeries } from './new-series.ts';
 
-/** True if a metric already checks 5xx responses itself. */
+/**
+ * True if one of the team's metrics already checks 5xx responses: a preset, a `failures` selector that matches them, or
+ * a query that tells successes from failures by their status.
+ */
 const checksServerErrorStatuses = (spec: PlannedMetric): boolean => {
   if (spec.dryRun || spec.kind === 'latency') return false;
   if (spec.origin === 'preset') return true;
   if (spec.origin === 'added') return false;
   const selectors = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.failures : spec.query));
-  const kinds = selectors.flatMap(({ matchers }) => matchers.map(classifyStatusMatcher));
-  return kinds.some((kind) => kind === 'failures' || (spec.kind === 'measured' && kind !== null));
+  const outcomes = selectors.flatMap(({ matchers }) => matchers.map(classifyStatusMatcher));
+  return outcomes.includes('failures') || (spec.kind === 'measured' && outcomes.includes('successes'));
 };
 
 const parseFirstSelector = (text: string): SelectorExpression | undefined =>
   listExpressionSelectors(parsePromql(text))[0];
 
-/** Adds the 5xx responses of this poll that `failures` did not count. */
+/**
+ * Adds the 5xx responses of this poll that the team's own `failures` selector did not count. Nothing is stored before
+ * the first one, or if another metric checks 5xx responses.
+ */
 export const trackUncountedServerErrors = (
   rollout: Rollout,
   metric: MetricState,
@@ -78,21 +84,23 @@ const addUncountedErrors = (
 };
 
 /**
- * Returns a predicate for the series that the `failures` selector excludes on purpose, such as with `code!="503"` or
- * `route="/pay"`. An `=` or `=~` matcher that no series satisfies is ignored, because it may be a typo. Returns null if
- * `failures` and `requests` use different metrics.
+ * Returns a predicate for the series that the `failures` selector excludes on purpose, or null if `failures` and
+ * `requests` use different metrics. A matcher is deliberate if it is negative, like `code!="503"`, or if it narrows
+ * down a selection by status, like `route="/pay"` beside `code=~"5.."`.
  */
 const buildExcludedFailureSeriesFilter = (spec: PlannedErrors, getSample: SampleLookup): SeriesFilter | null => {
   const [requests, failures] = [parseFirstSelector(spec.requests), parseFirstSelector(spec.failures)];
   if (failures === undefined || failures.metric !== requests?.metric) return null;
   const requestSeries = [getSample('canary'), getSample('stable')].flatMap(listRequestSeries);
-  const isAboutStatus = failures.matchers.some((matcher) => classifyStatusMatcher(matcher) === 'failures');
+  const selectsByStatus = failures.matchers.some((matcher) => classifyStatusMatcher(matcher) === 'failures');
   const deliberateMatchers = failures.matchers.filter((matcher) => {
     const { label, operator, value, matches } = matcher;
+    // The placeholders are not filled in here, so such a matcher cannot be tested.
     if (findPlaceholders(value).length > 0) return false;
     if (operator.startsWith('!')) return true;
-    if (!isAboutStatus || classifyStatusMatcher(matcher) !== null) return false;
-    return requestSeries.some(({ id }) => matches(parseSeriesLabels(id).get(label) ?? ''));
+    const narrowsSelection = selectsByStatus && classifyStatusMatcher(matcher) === null;
+    // A matcher that no series satisfies may be a typo.
+    return narrowsSelection && requestSeries.some(({ id }) => matches(parseSeriesLabels(id).get(label) ?? ''));
   });
   return ({ id }) => deliberateMatchers.some(({ label, matches }) => !matches(parseSeriesLabels(id).get(label) ?? ''));
 };

@@ -32,7 +32,7 @@ import {
 import { isAwaitingFirstWeight } from '../verdict/trickle.ts';
 import type { ScrapedReadings } from '../windows/comparing.ts';
 
-/** The query's range is at most what `{{window}}` would be, and holds a scrape of every pod. */
+/** Returns the query's range, at most what `{{window}}` would be, but long enough to hold a scrape of every pod. */
 const getWindowMs = ({ plan, step }: Rollout, { formula }: RecognisedGate): Ms => {
   const longestMs = Math.max(plan.steps[step]?.intervalMs ?? 0, plan.timings.minWindowMs);
   return Math.max(2 * plan.timings.counterIntervalMs, Math.min(longestMs, formula.rangeMs ?? longestMs));
@@ -43,7 +43,7 @@ const isVersionMeasured = (rollout: Rollout, subject: VersionRole): boolean =>
   !hasStageFlag(rollout.stage, 'isRecheck') &&
   (hasNonZeroWeight(rollout, subject) || rollout.traffic.desired.mirror > 0);
 
-/** Says which threshold these requests break, or returns null. */
+/** Says which threshold these requests break, such as "canary 6.13% exceeds the threshold of 1%", or returns null. */
 const describeBreach = (gate: RecognisedGate, counts: ComparedCounts, subject: VersionRole): string | null => {
   const value = computeQueryValue(gate.formula, counts.subject);
   const reference = computeQueryValue(gate.formula, counts.reference);
@@ -57,6 +57,7 @@ const describeBreach = (gate: RecognisedGate, counts: ComparedCounts, subject: V
   return `${subject} ${formatQueryValue(gate, value)} exceeds ${otherName}'s ${formatQueryValue(gate, 0)}`;
 };
 
+/** Returns "with 19 of 310 requests failing" for an error rate, and otherwise "measured on 310 requests". */
 const formatRequestCounts = ({ formula }: RecognisedGate, counts: RouteCounts): string => {
   const requests = sumOverRoutes(counts, REQUESTS_KEY);
   const text = `${formatCount(requests)} ${Math.round(requests) === 1 ? 'request' : 'requests'}`;
@@ -65,8 +66,9 @@ const formatRequestCounts = ({ formula }: RecognisedGate, counts: RouteCounts): 
 };
 
 /**
- * Fills a window that has only just begun with perfect requests. A threshold applies to the whole window, so a few slow
- * seconds must not fail a median that the remaining seconds would bring back within it.
+ * Returns the best case for a window that has only just begun, in which all requests to come succeed at once. After 15s
+ * of 60s, 100 requests get 300 more. A threshold applies to the whole window, so a few slow seconds must not fail a
+ * median that the remaining seconds would bring back within it.
  */
 const fillWithPerfectRequests = (
   rollout: Rollout,
@@ -84,9 +86,13 @@ const fillWithPerfectRequests = (
   return { ...counts, subject: addRouteCounts([counts.subject, perfect]) };
 };
 
-/** The last step also waits for the value over all steps, so that lucky windows cannot carry a version through. */
+/**
+ * In the last step, says which threshold the requests of all steps break, so that lucky windows cannot carry a version
+ * through: "canary 1.2% exceeds the threshold of 1% over all steps, with 12 of 1,000 requests failing". Otherwise null.
+ */
 const describeBreachOverAllSteps = (rollout: Rollout, gate: RecognisedGate, counts: ComparedCounts): string | null => {
   if (!hasStageFlag(rollout.stage, 'holdsStep') || rollout.step < rollout.plan.steps.length - 1) return null;
+  // A difference that chance explains breaks no relative threshold, so the reference is left out then.
   const reference = doVersionsDiffer(gate, counts) ? counts.reference : {};
   const why = describeBreach(gate, { ...counts, reference }, 'canary');
   return why === null ? null : `${why} over all steps, ${formatRequestCounts(gate, counts.subject)}`;
@@ -125,6 +131,7 @@ interface Measurement {
   readonly release: ComparedCounts;
 }
 
+/** Returns the three sums of a `Measurement`. The reference's counts are empty without `hasReference`. */
 const sumQueryWindow = (window: QueryWindow, subject: VersionRole, hasReference: boolean) => {
   const compare = (counts: CountsPerVersion): ComparedCounts => ({
     subject: counts[subject],
@@ -154,7 +161,11 @@ const hasMeasurementFailed = (
   return isBreachCertain(gate, unjudged) || isBreachCertain(gate, release);
 };
 
-/** Returns the breach that holds the weight, if any. It is final after too many failures, or if it does not recover. */
+/**
+ * Returns the breach that holds the weight, if any. It is final after too many failed measurements, or once it has
+ * outlasted the window by `no-data-timeout`. Its text is like "canary 6.13% exceeds the threshold of 1%, with 19 of 310
+ * requests failing (failed check 1 of 3)".
+ */
 const findOngoingBreach = (
   rollout: Rollout,
   metric: MetricState,

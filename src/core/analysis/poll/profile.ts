@@ -15,14 +15,17 @@ import { MIN_REQUESTS_FOR_ROUTED_SHARE } from '../experiments/control-tests.ts';
 import { measureShareOfWork } from '../questions/share/share-counts.ts';
 import { findWarmUpForNextRelease } from '../windows/warm-up.ts';
 
-/** Returns the share of the service's requests that followed the weight, or null if it cannot be measured yet. */
+/**
+ * Returns the share of the service's requests that followed the weight, or null if it cannot be measured yet. A canary
+ * that served 60 of 1,000 requests at a weight of 10% gives 0.6.
+ */
 const measureRoutedShare = (rollout: Rollout, metric: MetricState): number | null => {
   if (!areCountsComplete(metric) || hasStickySessions(rollout.plan.target)) return null;
-  const { events, exposure } = measureShareOfWork(listWatchedWindows(rollout, metric.traffic));
-  return exposure < MIN_REQUESTS_FOR_ROUTED_SHARE ? null : Number(Math.min(1, events / exposure).toFixed(2));
+  const { events: served, exposure: due } = measureShareOfWork(listWatchedWindows(rollout, metric.traffic));
+  return due < MIN_REQUESTS_FOR_ROUTED_SHARE ? null : Number(Math.min(1, served / due).toFixed(2));
 };
 
-/** Updates the rollout's measurements of the service from the state of its metrics. */
+/** Updates the service's routed share and warm-up. Of several metrics that count all requests, the last one wins. */
 export const withMeasuredServiceProfile = (rollout: Rollout): Rollout => {
   const { plan, analysis } = rollout;
   if (getVersionUnderTest(rollout) !== 'canary' || isWithdrawingCanary(rollout)) return rollout;

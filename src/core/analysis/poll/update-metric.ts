@@ -134,19 +134,20 @@ const findNoDataReason = (
 };
 
 /**
- * Returns the time from which scrapes are analysed. A scrape that was stored just before the current step began, but
- * fetched afterwards, is included. Steps at weight 0 are excluded, because their requests are mirrored or come from an
- * A/B test's cohort.
+ * Returns the time from which new scrapes are analysed. For the canary's analysis it reaches back to the first step
+ * with users, because a scrape from the end of one step may be fetched in the next. Steps at weight 0 are excluded,
+ * because their requests are mirrored or come from an A/B test's cohort.
  */
-const getAnalysisStartTime = (rollout: Rollout, since: Ms): Ms => {
-  if (getVersionUnderTest(rollout) !== 'canary') return since;
+const getAnalysisStartTime = (rollout: Rollout, stepSince: Ms): Ms => {
+  if (getVersionUnderTest(rollout) !== 'canary') return stepSince;
   const firstStepWithUsers = rollout.record.steps.find(({ weight }) => weight > 0);
-  return Math.min(since, firstStepWithUsers?.startedAt ?? since);
+  return Math.min(stepSince, firstStepWithUsers?.startedAt ?? stepSince);
 };
 
 /**
- * Returns the time from which a new series counts towards the totals. They also cover a period without a job, and a
- * canary pod whose first scrape came between the last query and the current stage.
+ * Returns the time from which a new series counts towards the totals. That is `stepSince`, or the start of a period
+ * without a job that is still uncounted. Once the canary has had requests, it reaches back to the last query, because a
+ * new canary pod's first scrape may have come between that query and the current stage.
  */
 const getTotalsStartTime = (
   { uncountedSince, sampledAt, total }: MetricState,
@@ -159,12 +160,15 @@ const getTotalsStartTime = (
   return hasCountedCanary && sampledAt !== null ? Math.min(stepSince, sampledAt) : stepSince;
 };
 
-/** Collects what `countVersionRequests` needs to know about the rollout, for one version in one poll. */
+/**
+ * Collects what `countVersionRequests` needs to know about the rollout, for one version in one poll. A scrape counts
+ * towards the totals from `countFrom`, towards the step from `stepSince`, and as evidence from `analysedSince`.
+ */
 const buildCountingOptions = (metric: MetricState, version: VersionRole, poll: Poll): CountingOptions => {
   const { rollout, spec, samples, before, now } = poll;
   const { plan, observation, checks } = rollout;
   const { signals, provider } = spec;
-  const stepSince = getCountingStartTime(rollout, before, version);
+  const stepSince = getStepCountsStartTime(rollout, before, version);
   const since = getTotalsStartTime(metric, version, stepSince);
   const isCountedByRouter = signals?.podLabel === null;
   // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
@@ -197,7 +201,7 @@ const buildCountingOptions = (metric: MetricState, version: VersionRole, poll: P
   return { ...options, ...newSeries, smokeRequests };
 };
 
-/** True if the version may have had weight 0 at some time since it had traffic. */
+/** True if the version may have been at weight 0 since it had traffic: in a recheck, or stable after the steps. */
 const mayHaveLostItsWeight = (rollout: Rollout, version: VersionRole): boolean => {
   const areStepsOver = rollout.promotion.committedAt !== null || isWithdrawingCanary(rollout);
   return listPeriodsWithoutCanary(rollout.analysis).length > 0 || (version === 'stable' && areStepsOver);
@@ -245,8 +249,9 @@ const NOT_SCRAPED: Omit<VersionUpdate, 'metric'> = {
 };
 
 /**
- * After a selector switch, open connections stay on stable's pods. Their requests belong to the service's total, in
- * which they would otherwise look like hangs, but not to the baseline.
+ * Adds the scrapes of stable's own pods to the update's `readings`, but not to the metric's totals. After a selector
+ * switch, open connections stay on those pods. Their requests belong to the service's total, in which they would
+ * otherwise look like hangs, but not to the baseline.
  */
 const withOpenConnections = (update: VersionUpdate, poll: Poll): VersionUpdate => {
   const { metric } = update;
@@ -289,23 +294,36 @@ const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Po
   };
 };
 
+/** True if the canary Deployment's requests go to a control, which runs the old version. */
+const isServedByControl = ({ analysis }: Rollout, version: VersionRole): boolean =>
+  version === 'canary' && findRunningControl(analysis)?.servedSince !== undefined;
+
+/** Returns a poll's counts without those that do not show how the version itself behaves. The cursors always stay. */
+const selectRepresentativeCounts = (
+  metric: MetricState,
+  version: VersionRole,
+  counts: PollCounts,
+  { rollout, spec }: Poll,
+): PollCounts => {
+  // A control's requests went to the old version, so they are neither evidence nor harm.
+  if (isServedByControl(rollout, version))
+    return { ...withoutScrapes(counts), stepCounts: ZERO_COUNTS, totals: ZERO_COUNTS, assumedScrapes: 0 };
+  if (version === 'canary') return counts;
+  // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return withoutScrapes(counts);
+  return withoutSickPodScrapes(spec, metric, counts);
+};
+
 /** Adds one version's counts to the metric's quality, totals, traffic share and chart. */
 const recordVersionCounts = (
   before: MetricState,
   version: VersionRole,
   sample: Sample,
   counts: PollCounts,
-  { rollout, spec, samples }: Poll,
+  poll: Poll,
 ): MetricState => {
-  const isControl = version === 'canary' && findRunningControl(rollout.analysis)?.servedSince !== undefined;
-  let keptCounts = counts;
-  // A control's requests went to the old version, so they are neither evidence nor harm.
-  if (isControl)
-    keptCounts = { ...withoutScrapes(counts), stepCounts: ZERO_COUNTS, totals: ZERO_COUNTS, assumedScrapes: 0 };
-  // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
-  if (version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck')) keptCounts = withoutScrapes(counts);
-  else if (version === 'stable') keptCounts = withoutSickPodScrapes(spec, before, counts);
-
+  const { rollout, spec, samples } = poll;
+  const keptCounts = selectRepresentativeCounts(before, version, counts, poll);
   let metric = withCountQuality(before, sample, counts.podsWithCounterDrop.length > 0);
   metric = learnBurstSize(rollout.plan, metric, version, keptCounts.analysedReadings);
   metric = addPollCounts(metric, version, keptCounts);
@@ -316,7 +334,8 @@ const recordVersionCounts = (
     weightVerifiedAt: rollout.stage.verifiedAt,
     providerScrapeMs: sample.hasDirectScrape ? rollout.plan.timings.counterIntervalMs : null,
   });
-  return { ...metric, ...recordReportFigures(rollout, spec, metric, version, isControl ? [] : counts.readings) };
+  const chartedReadings = isServedByControl(rollout, version) ? [] : counts.readings;
+  return { ...metric, ...recordReportFigures(rollout, spec, metric, version, chartedReadings) };
 };
 
 const withoutScrapes = (counts: PollCounts): PollCounts => ({ ...counts, readings: [], analysedReadings: [] });
@@ -368,7 +387,8 @@ const describeFallingCounters = (
   if (getMetricCalibration(plan.analysis, spec.name).history !== null) return null;
   const key = findNonCounterSelectorKey(sample);
   if (key === null) return null;
-  return `\`${key}\` does not select counters. ${version === 'stable' ? "Stable's" : "The canary's"} values keep decreasing`;
+  const owner = version === 'stable' ? "Stable's" : "The canary's";
+  return `\`${key}\` does not select counters. ${owner} values keep decreasing`;
 };
 
 /**
@@ -407,11 +427,16 @@ const addPollCounts = (before: MetricState, version: VersionRole, counts: PollCo
   if (directScrapeSums !== undefined) metric = { ...metric, directScrapeSums };
   if (metric.versionUnderTest === 'canary') metric = addCountsByRoute(metric, version, readings);
   if (wereUsersSubtracted(cursors, 'canary')) metric = { ...metric, hasOverSubtracted: true };
-  if (version === 'stable') return metric;
+  return version === 'canary' ? addCanaryOnlyCounts(metric, counts) : metric;
+};
 
-  const { assumedScrapes, scrapedUntil } = counts;
+/** Records what is kept only for the canary: its assumed scrapes, each pod's failures, and how far it was scraped. */
+const addCanaryOnlyCounts = (before: MetricState, counts: PollCounts): MetricState => {
+  const { assumedScrapes, scrapedUntil, readings } = counts;
+  let metric = before;
   if (assumedScrapes > 0) metric = { ...metric, assumedScrapes: (metric.assumedScrapes ?? 0) + assumedScrapes };
-  const countsFailures = streams[0]?.latencyBound === null;
+  // With a latency bound, a scrape's `failures` are only slow requests.
+  const countsFailures = metric.streams[0]?.latencyBound === null;
   if (countsFailures) metric = { ...metric, failuresByPod: addFailuresByPod(metric, readings) };
   return scrapedUntil === null ? metric : { ...metric, scrapedUntil };
 };
@@ -447,11 +472,11 @@ const addFailuresByPod = (
 };
 
 /**
- * Returns the time from which a step's requests are counted. A resumed rollout never counts from before its last
- * sample, so that no request is counted twice. If the step's weight is still in place, counting continues exactly at
- * that sample, so that no request is skipped.
+ * Returns the time from which a step's requests are counted: the step's start while it is held, and otherwise the
+ * stage's. A resumed rollout never counts from before its last sample, so that no request is counted twice. If the
+ * step's weight is still in place, counting continues exactly at that sample, so that no request is skipped.
  */
-const getCountingStartTime = (rollout: Rollout, metric: MetricState, version: VersionRole): Ms => {
+const getStepCountsStartTime = (rollout: Rollout, metric: MetricState, version: VersionRole): Ms => {
   const { phase, stage, record } = rollout;
   const stepStart = record.steps.at(-1)?.startedAt ?? stage.since;
   const isInStep = hasStageFlag(stage, 'holdsStep');
@@ -464,9 +489,9 @@ const getCountingStartTime = (rollout: Rollout, metric: MetricState, version: Ve
 };
 
 /**
- * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is not the
- * start of the current step, because the provider's counts can arrive several steps late. A bucket is skipped if it may
- * contain mirrored requests, an A/B test's requests, or requests to stable's old version.
+ * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is the
+ * start of the first step with users, because the provider's counts can arrive several steps late. A bucket is skipped
+ * if it may contain requests to stable's old version, or the mirrored or A/B test's requests of a step at weight 0.
  */
 export const getFirstBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
   const { stage } = rollout;
