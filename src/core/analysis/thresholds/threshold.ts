@@ -11,7 +11,7 @@ import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import { formatNumber, formatVersionName } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { buildVerdict } from '../questions/answer.ts';
-import { parseMetricPromql } from './query-range.ts';
+import { isScaledByPods, parseMetricPromql } from './query-range.ts';
 import { getMinRateWindowMs } from './query-windows.ts';
 import type { ReferenceScale } from './totals.ts';
 
@@ -141,7 +141,9 @@ export const explainBreachCausedByOldVersion = (rollout: Rollout, spec: PlannedQ
   const lastResult = rollout.record.steps
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);
-  const wasOutsideThresholds =
-    lastResult?.stable != null && checkThresholds(spec, lastResult.stable, lastResult.canary).kind === 'failed';
+  if (lastResult?.stable == null) return null;
+  // Stable had more of the traffic, so its total exceeds the canary's even if both are healthy.
+  const reference = isScaledByPods(spec) ? null : lastResult.canary;
+  const wasOutsideThresholds = checkThresholds(spec, lastResult.stable, reference).kind === 'failed';
   return wasOutsideThresholds ? explainOldVersionInQuery(rollout, spec, now) : null;
 };
