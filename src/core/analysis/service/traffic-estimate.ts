@@ -111,7 +111,8 @@ const describeRolloutShortage = (requestsPerMs: number, { steps, noDataTimeoutMs
 const describeStepShortage = (requestsPerMs: number, { steps, noDataTimeoutMs, analysis }: PlanSpec) => {
   const { minRequests } = analysis;
   const step = steps.find(
-    ({ weight, intervalMs }) => estimateRequests(requestsPerMs, weight, intervalMs + noDataTimeoutMs) < minRequests,
+    ({ weight, intervalMs }) =>
+      weight > 0 && estimateRequests(requestsPerMs, weight, intervalMs + noDataTimeoutMs) < minRequests,
   );
   if (step === undefined) return null;
 
