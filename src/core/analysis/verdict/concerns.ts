@@ -9,6 +9,7 @@ import { formatProbeCondition } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getWorkNoun, isWorker } from '../../../base/model/worker.ts';
 import { formatCount, formatRate, formatRatio, quoteRouteLabel } from '../../../base/util/format.ts';
+import { sumBy } from '../../../base/util/sums.ts';
 import { computeFailureRatio } from '../statistics/evidence.ts';
 import { findVanishedRoute } from './vanished-route.ts';
 
@@ -45,8 +46,15 @@ const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | nul
   const scope = isPartial ? ` in "${metric.name}"` : '';
   return {
     kind: 'weak-evidence',
-    text: `The canary's ${formatCount(requests)} ${getWorkNoun(plan)}${scope} do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}${formatProbeCondition(metric)}. Lengthen \`interval\`${isWorker(plan) ? '' : ' or add `load`'} to detect more`,
+    text: `The canary's ${formatCount(requests)} ${getWorkNoun(plan)}${scope} do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}${formatProbeCondition(metric)}. Lengthen \`interval\`${isWorker(plan) || plan.load !== undefined ? '' : ' or add `load`'} to detect more`,
   };
+};
+
+/** True if the canary had enough generated requests to rule out a high error rate. The metrics leave those out. */
+const hasLoadGivenEvidence = ({ checks: { load } }: Rollout): boolean => {
+  if (load?.answeredAt == null) return false;
+  const requests = sumBy(load.requests, ({ errors }) => errors.subject.requests);
+  return computeUpperBound({ requests, failures: 0 }) <= MAX_UNEXCLUDED_ERROR_RATE;
 };
 
 /** Lists the concerns that the steps have raised. `isFinal` is set once the canary's analysis is over. */
@@ -60,8 +68,7 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
   const concerns = errorMetrics.map((metric) => describeVanishedRoute(rollout, metric));
   // The metrics count the same requests, or a part of them. Their counts do not add up, so the highest one decides.
   const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
-  // The requests of `load` are analysed too, but the metrics leave them out, and would understate the evidence.
-  const hasAnsweredLoad = rollout.checks.load?.answeredAt != null;
-  if (isFinal && busiest !== undefined && !hasAnsweredLoad) concerns.push(findWeakEvidence(rollout, busiest));
+  if (isFinal && busiest !== undefined && !hasLoadGivenEvidence(rollout))
+    concerns.push(findWeakEvidence(rollout, busiest));
   return concerns.filter((concern) => concern !== null);
 };
