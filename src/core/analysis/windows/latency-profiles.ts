@@ -236,7 +236,9 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
   for (const route of listCountedRoutes(profile)) {
     const requests = getRouteCount(profile, REQUESTS_KEY, route);
     const concurrentMean = getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests;
-    const historyMean = sumLatency(history, route) / Math.max(1, getRouteCount(history, REQUESTS_KEY, route));
+    // If the release renamed its routes, the profile has merged them into the one without a name.
+    const earlier = route === '' ? mergeRoutes([history]) : history;
+    const historyMean = sumLatency(earlier, route) / Math.max(1, getRouteCount(earlier, REQUESTS_KEY, route));
     // The higher estimate applies, so that a few fast requests of stable do not set the standard.
     const allowedMean = MEAN_TEST.tolerance * Math.max(concurrentMean, historyMean);
     if (requests < 1 || !(allowedMean > 0)) continue;
