@@ -27,6 +27,7 @@ const NO_REQUESTS: RequestsByVersion = { canary: 0, stable: 0 };
 
 /** Estimates each version's requests in a period from its pods' request rates. Returns zeros if a pod is missing. */
 const estimatePeriodRequests = ({ readyPods, podTallies }: SharePeriod): RequestsByVersion => {
+  if (podTallies.length === 0) return NO_REQUESTS;
   const rates = { canary: 0, stable: 0 };
   for (const version of VERSIONS) {
     const pods = podTallies.filter((tally) => tally.version === version);

@@ -212,12 +212,13 @@ export const buildObviousFailureVerdict = (
 /** Builds the verdict of new pods that are not getting faster, or that are slow again after a control. */
 export const buildSlowPodsVerdict = (metric: ScoredMetric, context: AnalysisContext): MetricVerdict => {
   const { evidenceScore, assessment, newPods, slowdown } = metric;
+  const repeated = newPods?.repeatedSlowdown;
   const routeSentence = describeSlowRoute(metric, context);
   const explanation =
-    newPods?.repeatedSlowdown === undefined
+    repeated === undefined
       ? `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`
-      : joinSentences(describeRepeatedSlowdown(newPods.repeatedSlowdown), routeSentence);
-  const namesRoute = getSlowedRoute(slowdown) !== null || routeSentence !== null;
+      : joinSentences(describeRepeatedSlowdown(repeated), routeSentence);
+  const namesRoute = (repeated === undefined ? getSlowedRoute(slowdown) : routeSentence) !== null;
   return { kind: 'failed', evidenceScore, explanation, ...(namesRoute && { namesRoute }), ...pickDoubt(assessment) };
 };
 
@@ -268,8 +269,6 @@ const explainScoreHold = (metric: ScoredMetric, shown: ShownScore, context: Anal
   const holdReason = isInconclusive
     ? `${hold} while the evidence is inconclusive`
     : `${hold}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
-  // A signal's text stands without the score if that is too low to be the reason for the hold.
-  if (signal !== null && shown.score < holdOdds) return joinSentences(signal.explanation, holdReason);
   const score = describeEvidenceScore(metric, shown, context);
   return joinSentences(describeRegressionRates(metric, context), score, describeFailureBursts(metric), holdReason);
 };

@@ -32,7 +32,7 @@ import { getCurrentDispersion } from '../service/dispersion-learning.ts';
 import { sanitiseCounts, ZERO_COUNTS } from '../statistics/evidence.ts';
 import { countAnalysedSteps } from '../windows/comparing.ts';
 import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
-import { findExplainingRecheck, getLastRecheckEnd } from '../windows/rechecks.ts';
+import { findExplainingRecheck } from '../windows/rechecks.ts';
 import type { Check } from './check.ts';
 import { getStepProgress } from './check.ts';
 
@@ -51,8 +51,7 @@ const describeComparedRates = (rollout: Rollout, metric: MetricState, stream: Ev
   const firstEvidenceStep = stream.totalsBeforeStep[0]?.step ?? 0;
   const counts = countRequestsSinceStep(stream, firstEvidenceStep) ?? toReportedCountsByVersion(stream.total);
   const rates = formatFailureRates(counts);
-  const wasResetByRecheck = firstEvidenceStep > 0 && getLastRecheckEnd(rollout) > 0;
-  if (wasResetByRecheck) return `${rates} since the recheck`;
+  if (firstEvidenceStep > 0) return `${rates} since step ${firstEvidenceStep + 1}`;
   return step > 0 ? `${rates} over all steps` : `${rates}${describePartOfStep(counts, metric.step, step)}`;
 };
 
