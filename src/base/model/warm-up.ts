@@ -29,9 +29,7 @@ export const warmUpSchema = z.object({
 export type WarmUp = Infer<typeof warmUpSchema>;
 
 export const podAgesSchema = z.object({
-  since: instantSchema,
   readyPods: countSchema,
-  requests: countSchema,
   /**
    * When each pod got its first user, and its request count since then. If the series do not name the pods, the
    * requests are divided evenly among numbered entries.

@@ -86,7 +86,7 @@ export const updateCounterMetric = (
   const stable = updateVersionCounts(canary.metric, 'stable', poll);
   const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
   const withObservedShare = updateObservedTrafficShare(measured, [canary.counterGap, stable.counterGap]);
-  const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
+  const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable });
   let updatedMetric = trackDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
   if (spec.judge !== 'comparison')
     updatedMetric = measureRecognisedQuery(rollout, spec, spec.gate, updatedMetric, { canary, stable }, now);

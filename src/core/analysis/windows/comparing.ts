@@ -111,7 +111,6 @@ export const compareCanaryAndStableScrapes = (
   spec: PlannedCounter,
   metric: MetricState,
   scraped: Readonly<Record<VersionRole, ScrapedReadings>>,
-  now: Ms,
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
   const other = getOtherVersion(subject);
@@ -133,7 +132,7 @@ export const compareCanaryAndStableScrapes = (
 
   // The age of its pod decides how much of a scrape is excused as warm-up.
   const subjectReadings = scraped[subject].readings.map(withPossibleUsers);
-  const { podAges, agedReadings } = trackPodAges(rollout, metric, subjectReadings, now);
+  const { podAges, agedReadings } = trackPodAges(rollout, metric, subjectReadings);
   const podHistory = updatePodHistory(spec, withSickPod, agedReadings, referenceReadings);
   const updated = { ...withSickPod, podAges, podHistory };
   const newReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);

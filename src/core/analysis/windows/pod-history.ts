@@ -7,7 +7,7 @@ import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { AgedReading, PodPeriod } from '../../../base/model/warm-up.ts';
 import { sumBy } from '../../../base/util/sums.ts';
-import { getOtherVersion, type Ms } from '../../../base/util/units.ts';
+import { getOtherVersion } from '../../../base/util/units.ts';
 import { createLatencyRater } from './latency-profiles.ts';
 
 /** The entries for pods that the series do not name begin with this character, which no pod name has. */
@@ -26,14 +26,9 @@ export const trackPodAges = (
   { plan: { target }, observation }: Pick<Rollout, 'plan' | 'observation'>,
   { podAges: before, versionUnderTest }: MetricState,
   readings: readonly ScrapeReading[],
-  now: Ms,
 ): Pick<MetricState, 'podAges'> & { readonly agedReadings: readonly AgedReading[] } => {
   const podPrefix = `${versionUnderTest === 'canary' ? target.canaryDeployment : target.deployment}-`;
   const readyPods = Math.max(1, observation?.[versionUnderTest]?.ready ?? before?.readyPods ?? 1);
-  // `since` and `requests` cover all pods together, and start again whenever pods are added.
-  const hasNewPods = before === undefined || readyPods > before.readyPods;
-  const since = hasNewPods ? now : before.since;
-  let requests = hasNewPods ? 0 : before.requests;
 
   const progress = new Map(Object.entries(before?.progressByPod ?? {}));
   const agedReadings: AgedReading[] = [];
@@ -43,14 +38,13 @@ export const trackPodAges = (
     const names = isNamed ? [pod] : listUnnamedPods(readyPods);
     const pods = names.map((name) => ({ name, age: progress.get(name)?.requests ?? 0 }));
     agedReadings.push({ reading, pods });
-    requests += reading.requests;
     // A pod's warm-up begins with its first user, and not with its first scrape.
     if (reading.requests <= 0) continue;
     const requestsPerPod = reading.requests / pods.length;
     for (const { name, age } of pods)
       progress.set(name, { since: progress.get(name)?.since ?? reading.from, requests: age + requestsPerPod });
   }
-  return { podAges: { since, requests, readyPods, progressByPod: Object.fromEntries(progress) }, agedReadings };
+  return { podAges: { readyPods, progressByPod: Object.fromEntries(progress) }, agedReadings };
 };
 
 /** A period absorbs the next scrape while its requests are below this share of its pod's age. */

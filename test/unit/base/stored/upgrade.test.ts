@@ -29,6 +29,8 @@ const DELETED_KEYS: readonly RegExp[] = [
   /^metrics\.(responses\.msByPod|latency\.(cold|overdue))\b/,
   // Nothing read these. They were saved for readers that needed them.
   /^plan\.uids\b|\.ceiling\.reference$|\.(warmUpMs|oldestPodRequests)$/,
+  // Each pod's own age has replaced these totals.
+  /\bmetrics\.(warmUp|podAges)\.(since|requests)$/,
   // This object had only one key in use, which has taken its place.
   /\b(evidence|errors|latency|size)\.ceiling$/,
   // A metric's `origin`, `work` and `questions`, and the `quality` of its counts, are worked out from these.
