@@ -262,7 +262,7 @@ const explainWarmUpHold = (metric: ScoredMetric, context: AnalysisContext): stri
  * weight is held while the evidence is inconclusive`. Above that threshold, it says that failures are too few.
  */
 const explainScoreHold = (metric: ScoredMetric, shown: ShownScore, context: AnalysisContext): string => {
-  const { holdOdds, rollbackOdds, minFailures } = context.analysis;
+  const { rollbackOdds, minFailures } = context.analysis;
   const { strongestSignal: signal } = metric;
   const isInconclusive = shown.score < rollbackOdds || (signal ?? metric).assessment.kind === 'unmeasured';
   const hold = describeWeightHold(metric, context);
