@@ -234,9 +234,11 @@ const subtractProbesOfRoute = (sample: Sample, signals: Signals, route: string |
     const [busiest] = podSeries.sort((a, b) => getTotalIncrease(b) - getTotalIncrease(a));
     if (busiest) probesBySeries.set(busiest.id, estimateHealthProbesPerScrape(busiest, probes, requestsPerScrape));
   }
-  return mapSampleSeries(sample, (series) =>
-    subtractProbesFromSeries(series, probesBySeries.get(series.id) ?? new Map()),
-  );
+  const subtract = <AnySeries extends Series>(series: AnySeries): AnySeries =>
+    subtractProbesFromSeries(series, probesBySeries.get(series.id) ?? new Map());
+  // A histogram's `_sum` has the same id as its buckets, but adds up durations and not requests, so it stays as it is.
+  if (sample.kind === 'buckets') return { ...sample, buckets: sample.buckets.map(subtract) };
+  return mapSampleSeries(sample, subtract);
 };
 
 /** Reduces stable's history to user requests. Probe routes are zeroed, and probes on other routes are subtracted. */
