@@ -67,6 +67,8 @@ export const hasTooManyFalsePositives = (rolledBack: number, releases: number): 
  * Replays the analysis on stable's history, with each pod in turn playing the canary against the others. The history is
  * cut into consecutive windows as long as the plan, ending at the newest sample. If the plan is longer than the
  * history, only its first part is replayed. With very many pods, only a sample of them is used.
+ *
+ * The backtest is impossible with fewer than two pods, or if the history is too short for any trial with traffic.
  */
 export const runBacktest = (histories: readonly MetricHistory[], plan: BacktestPlan): Backtest => {
   const { pollIntervalMs: slotMs } = plan;
@@ -82,6 +84,7 @@ export const runBacktest = (histories: readonly MetricHistory[], plan: BacktestP
   const planMs = sumBy(plan.steps, ({ ms }) => ms);
   const slotsPerTrial = Math.min(slotCount, Math.max(1, Math.ceil(planMs / slotMs)));
   const trials = listTrials(pods, slotCount, slotsPerTrial, streams.length);
+  // The first stream alone decides which trials count, so a pod that only another metric has never plays the canary.
   const runs = trials.filter((trial) => hasTraffic(streams[0], trial)).map((trial) => replay(metrics, plan, trial));
   if (runs.length === 0) return { kind: 'impossible', why: 'short' };
 
@@ -133,7 +136,10 @@ const divideIntoSlots = (history: MetricHistory, from: Ms, slotMs: Ms): SlottedM
   return { ...history, streams };
 };
 
-/** True if a trial's pod was scraped in its first and last quarter, and both that pod and the others had requests. */
+/**
+ * True if a trial's pod existed throughout, and both it and the others had requests. Not every slot has a scrape, so
+ * one in the trial's first quarter and one in its last are enough to show that the pod existed.
+ */
 const hasTraffic = (stream: SlottedStream | undefined, { pod, start, end }: Trial): boolean => {
   if (stream === undefined) return false;
   const podSlots = stream.slotsByPod.get(pod) ?? [];
@@ -159,10 +165,10 @@ const replayStream = (metric: SlottedMetric, stream: SlottedStream, plan: Backte
   for (let slot = trial.start; slot < trial.end; slot += 1) {
     pendingOfPod = addRequestCounts(pendingOfPod, slotsByPod.get(trial.pod)?.[slot] ?? ZERO_COUNTS);
     pendingOfAll = addRequestCounts(pendingOfAll, allPods[slot] ?? ZERO_COUNTS);
-    if (pendingOfPod.requests > 0 && pendingOfAll.requests > pendingOfPod.requests) {
+    const pendingOfOthers = subtractUserCounts(pendingOfAll, pendingOfPod);
+    if (pendingOfPod.requests > 0 && pendingOfOthers.requests > 0) {
       const step = findStepOfSlot(plan, slot - trial.start);
-      const reference = subtractUserCounts(pendingOfAll, pendingOfPod);
-      evidence = updateEvidence(evidence, { step, subject: pendingOfPod, reference }, settings);
+      evidence = updateEvidence(evidence, { step, subject: pendingOfPod, reference: pendingOfOthers }, settings);
       pendingOfPod = ZERO_COUNTS;
       pendingOfAll = ZERO_COUNTS;
     }

@@ -12,7 +12,7 @@ import { DIRECT_SCRAPE_INTERVAL_MS } from '../counting/direct-scrape.ts';
 import { listPodIntervals, measureTimeSpan } from '../counting/intervals.ts';
 import { findIdlePeriod } from '../service/idle-period.ts';
 import { withoutProbesInHistory } from '../service/user-history.ts';
-import { sumRequestCounts } from '../statistics/evidence.ts';
+import { computeFailureRatio, sumRequestCounts } from '../statistics/evidence.ts';
 import { computeMinStepDuration, SCRAPES_PER_FULL_WINDOW } from '../thresholds/query-windows.ts';
 import { type MetricHistory, runBacktest } from './backtest.ts';
 import type { ForecastSchedule, TrafficProfile } from './power.ts';
@@ -48,9 +48,11 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], histor
       if (!dryRun && input.problem.kind === 'idle') isIdle = true;
     }
   }
+  // The history holds only the provider's scrapes, so it is replayed at the query interval even with direct scraping.
   const backtestPlan = { ...schedule, pollIntervalMs: plan.timings.queryIntervalMs };
   const backtest = inputs.length === 0 ? null : runBacktest(inputs, backtestPlan);
-  // If one metric has no users, another one's requests are probably probes, and no change to the steps would help.
+  // The advice is for the first metric that can fail the rollout. If any such metric has no users, another one's
+  // requests are probably probes, and no change to the steps would help.
   const profile = isIdle ? undefined : inputs.find(({ spec }) => !spec.dryRun);
   if (profile === undefined) return { historyMs, metrics, backtest, advice: [] };
   const advice = [suggestLongerInterval(profile, schedule, plan), suggestDirectScraping(profile, schedule)];
@@ -59,16 +61,20 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], histor
 
 const DIRECT_SCRAPE_TIMINGS = { pollIntervalMs: DIRECT_SCRAPE_INTERVAL_MS, scrapeMs: DIRECT_SCRAPE_INTERVAL_MS };
 
-/** Returns how often the plan's counters are scraped and polled, and how late they are reported. */
+/**
+ * Returns how often the plan's counters are scraped and polled, and how late they are reported. One timing serves all
+ * metrics: that of direct scraping if it covers them all, else that of an error metric's provider that reports late and
+ * in time buckets, and else that of the ordinary scrapes. A mixed plan thus gets the timing of its slower source.
+ */
 const selectForecastTimings = (plan: Plan) => {
   const { metrics, timings, directScrape } = plan;
-  // If one provider reports late, all metrics get its timing. The forecast then never promises a faster detection.
   const provider = findDelayedProvider({ ...plan, metrics: metrics.filter(({ kind }) => kind === 'counted') });
   const providerDelayMs = provider?.delayMs ?? 0;
   const counters = metrics.filter(({ kind }) => kind !== 'measured');
   if (counters.every(({ name }) => directScrape?.metrics.includes(name)))
     return { ...DIRECT_SCRAPE_TIMINGS, providerDelayMs };
   if (provider !== null) return { pollIntervalMs: provider.bucketMs, scrapeMs: provider.bucketMs, providerDelayMs };
+  // `counterIntervalMs` may be that of a faster source, but `minWindowMs` is always a multiple of the ordinary scrapes.
   const scrapeMs = timings.minWindowMs / SCRAPES_PER_FULL_WINDOW;
   return { pollIntervalMs: timings.queryIntervalMs, scrapeMs, providerDelayMs };
 };
@@ -101,6 +107,7 @@ const forecastMetric = (
   const calibration = getMetricCalibration(plan.analysis, spec.name);
   const users = withoutProbesInHistory(sample, spec.signals);
   if (findIdlePeriod(users, spec.signals) !== null) return problem({ kind: 'idle' });
+  // An error metric has one stream, which has no bound. A latency metric without any bound has no stream.
   const bounds = spec.kind === 'counted' ? [null] : calibration.latencyBounds;
   const streams = bounds.map((latencyBound) => ({ latencyBound, intervals: listPodIntervals(users, latencyBound) }));
   const intervals = streams[0]?.intervals;
@@ -108,27 +115,33 @@ const forecastMetric = (
   if (intervals.length === 0) return problem({ kind: 'empty' });
   const durationMs = measureTimeSpan(intervals);
   const { requests } = sumRequestCounts(intervals);
+  // A stream has only the series with its bound, so it can lack requests although the whole history has some.
   if (requests === 0 || durationMs === 0) return problem({ kind: 'idle' });
 
   // All streams count the same requests, so the first one's total serves for each.
   const failureRates = streams.map(({ latencyBound, intervals }) => {
     const { failures } = sumRequestCounts(intervals);
-    return { latencyBound, failures, failureRatio: Math.min(1, failures / requests) };
+    return { latencyBound, failures, failureRatio: computeFailureRatio({ requests, failures }) };
   });
   const requestsPerSecond = (1_000 * requests) / durationMs;
   const profile = { spec, calibration, requestsPerSecond, failureRatios: failureRates };
-  const steps = schedule.steps.map(({ share, ms }, index) => ({
-    weight: Math.round(share * ALL_TRAFFIC),
-    durationMs: ms,
-    stepDetections: estimateDetectionTimes(profile, schedule, index, index),
-  }));
   const { dispersion, tolerance } = calibration;
   const unit = spec.kind === 'latency' ? spec.unit : null;
   const history = { dispersion, tolerance, durationMs, requests, requestsPerSecond, failureRates, unit };
-  const detections = estimateDetectionTimes(profile, schedule, 0, steps.length - 1);
-  const totalFailureCost = estimateCostOfFullyBrokenCanary(profile, schedule);
-  return ok({ ...profile, streams, powerAnalysis: { kind: 'known', ...history, steps, detections, totalFailureCost } });
+  const power = estimatePower(profile, schedule);
+  return ok({ ...profile, streams, powerAnalysis: { kind: 'known', ...history, ...power } });
 };
+
+/** Estimates which regressions each step detects on its own, which the whole plan does, and what an outage costs. */
+const estimatePower = (profile: TrafficProfile, schedule: ForecastSchedule) => ({
+  steps: schedule.steps.map(({ share, ms }, index) => ({
+    weight: Math.round(share * ALL_TRAFFIC),
+    durationMs: ms,
+    stepDetections: estimateDetectionTimes(profile, schedule, index, index),
+  })),
+  detections: estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1),
+  totalFailureCost: estimateCostOfFullyBrokenCanary(profile, schedule),
+});
 
 const INTERVAL_MULTIPLIERS = [1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60];
 /** A longer interval is only suggested if the rollout stays within this time, because users would not wait longer. */
@@ -136,12 +149,16 @@ const MAX_SUGGESTED_ROLLOUT_MS: Ms = 2 * 3_600_000;
 /** The multiples of stable's failure rate that a plan should detect. */
 const DETECTION_GOALS = { preferred: 2, fallback: 5 } as const;
 
-/** Returns the smallest multiple of stable's failure rate that is detected reliably if each step is stretched. */
+/**
+ * Returns the smallest multiple of stable's failure rate that is detected reliably if each step takes `stretch` times
+ * as long. Returns null if only a canary that fails every request is detected, or not even that.
+ */
 const findSmallestDetectedFactor = (profile: TrafficProfile, schedule: ForecastSchedule, stretch: number) => {
   const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * stretch }));
   const detections = estimateDetectionTimes(profile, { ...schedule, steps }, 0, steps.length - 1);
+  // The detections are in ascending order of size, and end with `all`.
   const factor = detections.find(({ isReliable, medianMs }) => isReliable && medianMs !== null)?.regressionFactor;
-  return typeof factor === 'number' ? factor : null;
+  return factor === undefined || factor === 'all' ? null : factor;
 };
 
 /**
@@ -156,15 +173,16 @@ const suggestLongerInterval = (
 ): ForecastAdvice | null => {
   const [first] = schedule.steps;
   if (first === undefined || profile.failureRatios.every(({ failureRatio }) => failureRatio === 0)) return null;
-  const beforeChange = findSmallestDetectedFactor(profile, schedule, 1);
+  const detectedNow = findSmallestDetectedFactor(profile, schedule, 1);
   const maxRolloutMs = Math.min(plan.timings.timeoutMs / 2, MAX_SUGGESTED_ROLLOUT_MS);
-  const maxMultiplier = maxRolloutMs / sumBy(schedule.steps, ({ ms }) => ms);
+  const maxStretch = maxRolloutMs / sumBy(schedule.steps, ({ ms }) => ms);
   for (const goal of [DETECTION_GOALS.preferred, DETECTION_GOALS.fallback]) {
-    if (beforeChange !== null && beforeChange <= goal) return null;
-    for (const factor of INTERVAL_MULTIPLIERS.filter((multiplier) => multiplier <= maxMultiplier)) {
-      const afterChange = findSmallestDetectedFactor(profile, schedule, factor);
-      if (afterChange !== null && afterChange <= goal)
-        return { kind: 'interval', factor, firstIntervalMs: first.ms * factor, beforeChange, afterChange };
+    if (detectedNow !== null && detectedNow <= goal) return null;
+    for (const stretch of INTERVAL_MULTIPLIERS.filter((multiplier) => multiplier <= maxStretch)) {
+      const detectedThen = findSmallestDetectedFactor(profile, schedule, stretch);
+      if (detectedThen === null || detectedThen > goal) continue;
+      const change = { beforeChange: detectedNow, afterChange: detectedThen };
+      return { kind: 'interval', factor: stretch, firstIntervalMs: first.ms * stretch, ...change };
     }
   }
   return { kind: 'little-traffic', worse: DETECTION_GOALS.fallback };

@@ -76,7 +76,7 @@ export const estimateDetectionTimes = (
 
 /**
  * Estimates the time and requests until a canary that fails every request is rolled back. Returns null if the plan ends
- * first.
+ * first. `maxRequests` assumes the latest possible scrape, or equals `requests` if the plan ends before that one.
  */
 export const estimateCostOfFullyBrokenCanary = (
   profile: TrafficProfile,
@@ -85,7 +85,7 @@ export const estimateCostOfFullyBrokenCanary = (
   const regression = { factor: 'all', firstStep: 0, zScore: 0 } as const;
   const schedule = getScheduleOfRegression(profile, planned, regression);
   const totalMs = sumBy(schedule.steps, ({ ms }) => ms);
-  const estimate = (lagMs: Ms): Ms | null => estimateTimeToRollback(profile, planned, regression, totalMs, lagMs);
+  const estimate = (lagMs: Ms): Ms | null => estimateTimeToRollback(profile, schedule, regression, totalMs, lagMs);
   const countRequests = (ms: Ms): number => sumBy(listStepRequests(profile, schedule, ms), ({ canary }) => canary);
   // The newest data is half a scrape interval old on average, and a whole one at worst.
   const detectionMs = estimate(schedule.scrapeMs / 2);
@@ -131,8 +131,10 @@ const estimateTimeToRollback = (
     else low = middle;
   }
   const { pollIntervalMs, providerDelayMs = 0 } = schedule;
-  const pollMs = Math.ceil((high + lagMs) / pollIntervalMs) * pollIntervalMs + providerDelayMs;
-  return pollMs > totalMs ? null : pollMs;
+  // The counts suffice at `high`. The first poll at least `lagMs` later has them, and a late provider adds its delay.
+  const pollCount = Math.ceil((high + lagMs) / pollIntervalMs);
+  const rollbackMs = pollCount * pollIntervalMs + providerDelayMs;
+  return rollbackMs > totalMs ? null : rollbackMs;
 };
 
 /** True if the real analysis would fail the metric on its expected counts, `elapsedMs` after the regression began. */

@@ -19,10 +19,12 @@ export const analyseSimulatedMetrics = (
   { analysis, steps }: { readonly analysis: PlannedAnalysis; readonly steps: readonly unknown[] },
 ): readonly MetricVerdict[] => {
   const inputs = metrics.map(({ spec, streams }) => {
-    const tests = streams.map((stream) => ({ ...createSequentialTestState(null), ...stream }));
+    const tests = streams.map((stream) => ({ ...createSequentialTestState(stream.latencyBound), ...stream }));
     return { spec, state: { ...createMetricState(spec.name, []), streams: tests } };
   });
   const calibrations = Object.fromEntries(metrics.map(({ spec, calibration }) => [spec.name, calibration]));
+  // None of these values can cause a failure. They allow holds, and leave out the last step's demands for evidence and
+  // the remark on a single failing pod.
   const position = { stepCount: steps.length, hasReachedMaxHold: false, isLastStep: false, canaryPods: 1 };
   return analyseMetrics(inputs, { ...position, analysis: { ...analysis, calibrations }, versionUnderTest: 'canary' });
 };

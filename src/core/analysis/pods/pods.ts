@@ -40,6 +40,19 @@ const countNewRestarts = (previous: TrackedPod, pod: PodHealth) => {
 };
 
 /**
+ * Returns the change in a pod's readiness failures since the last poll, and whether the pod is now unready with a
+ * failure counted for that. A crash first shows as an unready pod and later as a restart. The restart then takes the
+ * readiness failure back, so that the crash counts only once.
+ */
+const trackReadiness = (previous: TrackedPod, pod: PodHealth, hasRestarted: boolean) => {
+  if (hasRestarted) return { failureChange: previous.isCountedUnready ? -1 : 0, isCountedUnready: false };
+  // A new transition time reveals that the pod was unready between two polls.
+  const hasStayedReady = pod.isReady && pod.readinessChangedAt === previous.readinessChangedAt;
+  if (previous.isReady && !hasStayedReady) return { failureChange: 1, isCountedUnready: !pod.isReady };
+  return { failureChange: 0, isCountedUnready: previous.isCountedUnready && !pod.isReady };
+};
+
+/**
  * Counts the restarts and readiness failures of a version's pods. A pod is only tracked once it has been ready, because
  * many healthy pods restart while they wait for a sidecar or a database.
  */
@@ -56,19 +69,10 @@ const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHe
       continue;
     }
     const { newRestarts, terminationReason } = countNewRestarts(previous, observed);
-    // A new transition time reveals that the pod was unready between two polls.
-    const hasStayedReady = pod.isReady && pod.readinessChangedAt === previous.readinessChangedAt;
-    let isCountedUnready = previous.isCountedUnready && !pod.isReady;
-    if (newRestarts > 0) {
-      restarts += newRestarts;
-      lastTerminationReason = terminationReason;
-      // A crash first shows as an unready pod and later as a restart, so it must be counted only once.
-      if (previous.isCountedUnready) readinessFailures -= 1;
-      isCountedUnready = false;
-    } else if (previous.isReady && !hasStayedReady) {
-      readinessFailures += 1;
-      isCountedUnready = !pod.isReady;
-    }
+    const { failureChange, isCountedUnready } = trackReadiness(previous, observed, newRestarts > 0);
+    restarts += newRestarts;
+    readinessFailures += failureChange;
+    if (newRestarts > 0) lastTerminationReason = terminationReason;
     pods.push({ ...pod, restartsSinceReady: previous.restartsSinceReady + newRestarts, isCountedUnready });
   }
   return { pods, restarts, readinessFailures, lastTerminationReason };
@@ -92,10 +96,12 @@ export const updatePodHealthEvidence = (
   const newStableFailures = countPodFailures(stable) - countPodFailures(state.stable);
   if (newCanaryFailures + newStableFailures <= 0) return updated;
 
-  const podShare = state.canary.pods.length / Math.max(1, state.canary.pods.length + state.stable.pods.length);
+  // Only pods that the previous poll tracked can have new failures, so there is at least one, and they give the share.
+  const podShare = state.canary.pods.length / (state.canary.pods.length + state.stable.pods.length);
   const canaryShare = Math.max(trafficShare, podShare);
   const subject = { requests: canaryShare * NOMINAL_REQUEST_COUNT, failures: newCanaryFailures };
   const reference = { requests: (1 - canaryShare) * NOMINAL_REQUEST_COUNT, failures: newStableFailures };
+  // The pod test treats the whole rollout as one step.
   return { ...updated, evidence: updateEvidence(state.evidence, { step: 0, subject, reference }, POD_TEST_SETTINGS) };
 };
 

@@ -15,7 +15,7 @@ import {
   type PodInterval,
 } from '../counting/intervals.ts';
 import { filterSeriesByPod } from '../counting/pod-filter.ts';
-import { computeFailureRatio, sumRequestCounts, ZERO_COUNTS } from '../statistics/evidence.ts';
+import { computeFailureRatio, sumRequestCounts } from '../statistics/evidence.ts';
 import { measureRecurringIncidentMs } from './incidents.ts';
 import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 import {
@@ -40,14 +40,14 @@ const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
 
 interface CalibrationOptions {
   readonly isSticky?: boolean;
-  /** The sick pod that an error metric has found. A latency metric without a slow pod leaves it out too. */
+  /** The sick pod that an error metric has found. */
   readonly failingPod?: SickPod | undefined;
 }
 
 /**
  * Estimates a metric's tolerance, burst size and latency bounds from stable's history, before the canary's first
- * request. With a short history, the burst size is learned during the rollout. For a latency metric without any bound,
- * only the means are compared.
+ * request. A sick pod must not set the standard for the canary, so it is left out of these estimates. Its requests
+ * still count as the service's traffic. With a short history, the burst size is learned during the rollout.
  *
  * `canaryPods` is the pod count of the first step. `current` is a sample of stable's counters, used if the history
  * yields no latency bound.
@@ -60,6 +60,7 @@ export const calibrateMetric = (
   { isSticky = false, failingPod }: CalibrationOptions = {},
 ): Omit<Calibration, 'evidenceWeight'> => {
   let sickPod = history === null ? null : findRecentlySickPod(metric, history);
+  // A pod that fails is no standard for latency either, because a failure is often faster than the real work.
   if (metric.kind === 'latency') sickPod ??= failingPod ?? null;
   const isHealthy = (pod: string | null): boolean => pod !== sickPod?.name;
   const withoutSickPod = (sample: Sample | null) => sample && filterSeriesByPod(sample, isHealthy);
@@ -67,14 +68,11 @@ export const calibrateMetric = (
   const latencyBounds =
     metric.kind === 'latency' ? selectLatencyBounds(metric, withoutSickPod(history), withoutSickPod(current)) : [];
 
-  // An error metric has one stream of counts, and a latency metric has one for each bound.
-  const listIntervals = (bound: number | null) => (history === null ? [] : listPodIntervals(history, bound));
-  const bounds = metric.kind === 'latency' ? latencyBounds : [null];
-  const streams = bounds.map(listIntervals).filter((intervals) => intervals.length > 0);
-  // A latency metric without a bound has no stream, but its history still shows the request rate.
-  const firstStream = streams[0] ?? listIntervals(null);
+  const streams = listStreams(metric, history, latencyBounds);
+  // Any stream shows the request rate. A latency metric without a bound has none, so its plain requests are listed.
+  const firstStream = streams[0] ?? (history === null ? [] : listPodIntervals(history, null));
   const summary = summariseHistory(firstStream, keepHealthyIntervals(firstStream));
-  const isHistoryShort = (summary?.durationMs ?? 0) < MIN_FULL_HISTORY_MS;
+  const isHistoryShort = summary === null || summary.durationMs < MIN_FULL_HISTORY_MS;
 
   // One calibration serves all streams, so it takes the largest of their estimates.
   const estimates = streams.map((stream) => estimateDispersionAndTolerance(keepHealthyIntervals(stream), canaryPods));
@@ -85,12 +83,20 @@ export const calibrateMetric = (
     latencyBounds,
     history: summary,
   };
+  // A metric that records the responses at each weight needs the earlier traffic, to see whether any go missing.
   const traffic = isCountingResponses(metric) ? measureRecentRequestRate(firstStream) : null;
   const recurringIncidentMs = maxBy(streams, measureRecurringIncidentMs);
   if (traffic !== null) calibration = { ...calibration, traffic };
   if (sickPod !== null) calibration = { ...calibration, sickPod };
   if (recurringIncidentMs > 0) calibration = { ...calibration, recurringIncidentMs };
   return isHistoryShort ? { ...calibration, learnsDispersion: true } : calibration;
+};
+
+/** Lists the scrape intervals of each stream that has any. An error metric has one stream, which has no bound. */
+const listStreams = (metric: PlannedCounter, history: Sample | null, latencyBounds: readonly number[]) => {
+  if (history === null) return [];
+  const bounds = metric.kind === 'latency' ? latencyBounds : [null];
+  return bounds.map((bound) => listPodIntervals(history, bound)).filter((intervals) => intervals.length > 0);
 };
 
 /** A longer period finds a pod with few requests, and a shorter one a pod that has only just fallen sick. */
@@ -109,7 +115,7 @@ const findRecentlySickPod = (metric: PlannedCounter, history: Sample): SickPod |
  * Estimates the dispersion factor (phi) for sticky sessions, where all failures of one client hit one version. In
  * stable's history, one client's failures were spread over the pods. Comparing pods would miss them, so the variation
  * over time is used too. With a short history phi is at least `MAX_ASSUMED_BURST_SIZE`, because the estimate that is
- * learned during the rollout also compares pods.
+ * learned during the rollout also compares pods. The `streams` include a sick pod, whose failures can raise phi.
  */
 const estimateDispersionForStickySessions = (
   dispersion: number,
@@ -131,8 +137,8 @@ const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInte
 // --- Latency bounds ---------------------------------------------------------------
 
 /**
- * Selects the histogram bounds at which latency is analysed. The user's `bound` comes first. Others are chosen from
- * stable's history, with its `current` counters as the fallback.
+ * Selects the histogram bounds at which latency is analysed. Without a user's `bound`, these are the informative ones
+ * in stable's history, or else the best in its `current` counters. If there is none, only the means are compared.
  */
 const selectLatencyBounds = (
   { bound: userBound }: PlannedLatency,
@@ -141,15 +147,25 @@ const selectLatencyBounds = (
 ): readonly number[] => {
   const historyCounts = countSlowRequestsByBound(history, countSlowRequestsInHistory);
   const currentCounts = countSlowRequestsByBound(current, countSlowRequestsSincePodStart);
+  if (userBound !== null) return selectBoundsWithUserBound(userBound, historyCounts, currentCounts);
+  const historyBounds = selectInformativeLatencyBounds(historyCounts);
+  return historyBounds.length > 0 ? historyBounds : selectBestAvailableBounds(currentCounts);
+};
+
+/**
+ * Returns the user's bound, normally alone. If stable routinely exceeds it, a canary could get much slower without
+ * exceeding it more often, so other bounds follow. `currentCounts` stand in for a history without requests.
+ */
+const selectBoundsWithUserBound = (
+  userBound: number,
+  historyCounts: readonly BoundCounts[],
+  currentCounts: readonly BoundCounts[],
+): readonly number[] => {
+  const counts = historyCounts.some(({ requests }) => requests > 0) ? historyCounts : currentCounts;
+  const atUserBound = counts.find(({ latencyBound }) => latencyBound === userBound);
+  if (atUserBound === undefined || computeFailureRatio(atUserBound) <= INFORMATIVE_BOUNDS.maxShare) return [userBound];
   const atOtherBounds = historyCounts.filter(({ latencyBound }) => latencyBound !== userBound);
   const historyBounds = selectInformativeLatencyBounds(atOtherBounds);
-  if (userBound === null) return historyBounds.length > 0 ? historyBounds : selectBestAvailableBounds(currentCounts);
-
-  // Normally only the user's bound is analysed. If stable routinely exceeds it, a canary could get much slower without
-  // exceeding it more often, so other bounds are added.
-  const counts = historyCounts.some(({ requests }) => requests > 0) ? historyCounts : currentCounts;
-  const atUserBound = counts.find(({ latencyBound }) => latencyBound === userBound) ?? ZERO_COUNTS;
-  if (computeFailureRatio(atUserBound) <= INFORMATIVE_BOUNDS.maxShare) return [userBound];
   const otherBounds = historyBounds.length > 0 ? historyBounds : selectBestAvailableBounds(counts);
   return [...new Set([userBound, ...otherBounds])];
 };
@@ -211,7 +227,9 @@ const findLongRunningShare = (counts: readonly BoundCounts[]): number => {
   for (const lower of counts) {
     const slowerShare = computeFailureRatio(lower);
     const upper = counts.find(({ latencyBound }) => latencyBound >= LONG_RUNNING_GAP.factor * lower.latencyBound);
-    const areNearlyAllFarSlower = (upper?.failures ?? 0) >= LONG_RUNNING_GAP.minShareAbove * lower.failures;
+    // Without a bound that far up, no request is known to be far slower.
+    const farSlowerRequests = upper?.failures ?? 0;
+    const areNearlyAllFarSlower = farSlowerRequests >= LONG_RUNNING_GAP.minShareAbove * lower.failures;
     const areEnoughFaster = slowerShare <= 1 - LONG_RUNNING_GAP.minShareBelow;
     if (areNearlyAllFarSlower && areEnoughFaster) return slowerShare;
   }

@@ -37,7 +37,8 @@ const MIN_SEVERE_RATE_MULTIPLE = 3;
 /**
  * Returns the evidence without its allowance for failure bursts if the failures are severe, and null otherwise. Until
  * the size of bursts is known, an assumed size weakens the evidence. Only further requests can confirm that size, so a
- * step must not pass because of it alone.
+ * step must not pass because of it alone. A stream without `overdispersion` got its burst size from stable's history,
+ * and assumes none.
  */
 export const findEvidenceWithoutBurstAllowance = (
   { overdispersion, evidence }: EvidenceStream,
@@ -48,15 +49,16 @@ export const findEvidenceWithoutBurstAllowance = (
   // Failures that a single burst explains do not delay the next step. At 10 requests/s, waiting for them would delay 4
   // of 100 good releases (test/bench/analysis, G5).
   if (subject.failures <= MAX_ASSUMED_BURST_SIZE) return null;
-  const ratio = subject.failures / Math.max(1, subject.requests);
-  const isFarAboveReference = reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
-  const isSevere = ratio >= MIN_SEVERE_FAILURE_RATIO && isFarAboveReference;
+  const ratio = subject.failures / subject.requests;
+  const maxReferenceFailures = (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
+  const isSevere = ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= maxReferenceFailures;
+  // The calibration's phi comes from the history alone, so rescaling to it removes all that the rollout has added.
   return isSevere ? rescaleEvidence(evidence, overdispersion.dispersion / calibration.dispersion) : null;
 };
 
-/** Converts evidence to a new phi. `factor` is old phi over new phi, as each log ratio is a sum divided by phi. */
-const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
-  const scaleLogs = (logs: readonly number[]): readonly number[] => logs.map((log) => log * factor);
+/** Converts evidence to a new phi. Each log ratio is a sum divided by phi. The counts do not depend on phi. */
+const rescaleEvidence = (evidence: Evidence, oldOverNewPhi: number): Evidence => {
+  const scaleLogs = (logs: readonly number[]): readonly number[] => logs.map((log) => log * oldOverNewPhi);
   return {
     ...evidence,
     starts: evidence.starts.map((start) => ({ ...start, logRatios: scaleLogs(start.logRatios) })),

@@ -43,6 +43,7 @@ const listCombinations = (probes: readonly CountedProbe[]): readonly (readonly C
 /**
  * Returns the combination of candidates that explains the most windows, or none unless that is more than half of them.
  * A window is about a minute of one pod. It is explained if the probes and scrapes alone add up to its requests.
+ * The pods must also almost always have counted at least as many requests as the combination sends.
  * `perScrapeOptions` are the numbers of requests that one metrics scrape may add. A tie goes to the fewest requests.
  */
 const selectProbesThatExplainRequests = (
@@ -53,19 +54,21 @@ const selectProbesThatExplainRequests = (
 ): readonly CountedProbe[] => {
   const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
   if (windows.length < MIN_WINDOWS) return [];
-  let best = { combination: [] as readonly CountedProbe[], explained: windows.length / 2 };
+  let best: readonly CountedProbe[] = [];
+  let windowsToBeat = windows.length / 2;
   for (const combination of listCombinations(candidates)) {
     const probes = [...withoutStartupProbes(knownProbes), ...combination];
     const probesPerMs = sumBy(probes, ({ intervalMs }) => 1 / intervalMs);
     for (const perScrape of perScrapeOptions) {
       const isExplained = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
         Math.abs(requests - durationMs * probesPerMs - scrapeCount * perScrape) < MAX_COUNT_DEVIATION;
-      const explained = windows.filter(isExplained).length;
-      if (explained > best.explained && doRequestsAlwaysCoverProbes(intervals, probes, perScrape))
-        best = { combination, explained };
+      const explainedWindows = windows.filter(isExplained).length;
+      if (explainedWindows <= windowsToBeat || !doRequestsAlwaysCoverProbes(intervals, probes, perScrape)) continue;
+      best = combination;
+      windowsToBeat = explainedWindows;
     }
   }
-  return best.combination;
+  return best;
 };
 
 /**
@@ -79,7 +82,8 @@ const listRoutesToSearch = (signals: Signals, routes: readonly string[]): readon
 
 /**
  * Returns those of the `hidden` probes that stable's history shows among the user requests, each with its route.
- * `routes` are all of stable's routes, and `signals.probes` the probes that are already known to be counted.
+ * `routes` are all of stable's routes, and `signals.probes` the probes that are already known to be counted. A
+ * candidate has no route until it is found on one, and is then not looked for on the others.
  */
 export const inferHiddenProbes = (
   history: Sample | null,
@@ -104,10 +108,16 @@ export const inferHiddenProbes = (
     // A probe route is left out of the analysis as a whole, so nothing needs to be subtracted there.
     if (route === null || !isProbeRoute(route)) inferred.push(...found.map((probe) => ({ ...probe, route })));
   }
-  // A startup probe has ended before the history begins. It usually runs the same command as the other probes.
+  return withStartupProbe(inferred, hidden);
+};
+
+/**
+ * Adds the hidden startup probe on the route of the first inferred probe, if there are both. It has ended before the
+ * history begins, but usually runs the same command as the other probes.
+ */
+const withStartupProbe = (inferred: readonly CountedProbe[], hidden: readonly ProbeSchedule[]) => {
   const [first] = inferred;
-  if (first === undefined) return [];
   const startupProbe = hidden.find(({ isStartup }) => isStartup);
-  if (startupProbe !== undefined) inferred.push({ ...first, intervalMs: startupProbe.intervalMs, isStartup: true });
-  return inferred;
+  if (first === undefined || startupProbe === undefined) return inferred;
+  return [...inferred, { ...first, intervalMs: startupProbe.intervalMs, isStartup: true }];
 };

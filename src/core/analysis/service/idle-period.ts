@@ -18,6 +18,8 @@ export interface IdlePeriod {
  */
 const TRIAL_BURST_REQUESTS = { min: 5, max: 36 } as const;
 const MAX_TRIALS = 5;
+/** If more than this share of the scrape intervals has requests, they are taken for users. */
+const MAX_ACTIVE_SHARE = 0.5;
 
 /** True for a few small bursts on one pod, each with at most one scrape of every pod, in a mostly empty history. */
 const looksLikeTrialScrapes = (intervals: readonly PodInterval[]): boolean => {
@@ -25,8 +27,8 @@ const looksLikeTrialScrapes = (intervals: readonly PodInterval[]): boolean => {
   const bursts = active.filter(({ requests }) => requests >= TRIAL_BURST_REQUESTS.min);
   const podCount = new Set(intervals.map(({ pod }) => pod)).size;
   const isTrial = ({ pod, requests }: PodInterval) => pod === bursts[0]?.pod && requests <= TRIAL_BURST_REQUESTS.max;
-  // Each trial adds requests to one interval of every pod.
-  const maxActiveIntervals = Math.min(bursts.length * podCount, intervals.length / 2);
+  // Each trial shows as one burst, and adds requests to one interval of every pod. Any further requests are users.
+  const maxActiveIntervals = Math.min(bursts.length * podCount, intervals.length * MAX_ACTIVE_SHARE);
   return bursts.length <= MAX_TRIALS && bursts.every(isTrial) && active.length <= maxActiveIntervals;
 };
 

@@ -57,13 +57,15 @@ const sumByBlock = (intervals: readonly PodInterval[]) => {
 
 /**
  * Returns the median length of the incidents in stable's history, or 0 if there are too few to call them recurring.
- * Scrapes blur an incident by about one block, so one that touches three blocks of 30 s counts as 60 s.
+ * Scrapes blur an incident by about one block, so one that touches three blocks of 30 s counts as 60 s. The result is
+ * at least one block, because 0 would mean that there are none.
  */
 export const measureRecurringIncidentMs = (intervals: readonly PodInterval[]): Ms => {
   const { blocks, blockMs } = sumByBlock(intervals);
-  const lengths = findErrorRateOutlierPeriods(blocks).map(({ firstIndex, lastIndex }) => lastIndex - firstIndex);
-  if (lengths.length < MIN_RECURRING_INCIDENTS) return 0;
-  return blockMs * Math.max(1, findUpperMedian(lengths));
+  const incidents = findErrorRateOutlierPeriods(blocks);
+  if (incidents.length < MIN_RECURRING_INCIDENTS) return 0;
+  const lengthsInBlocks = incidents.map(({ firstIndex, lastIndex }) => lastIndex - firstIndex);
+  return blockMs * Math.max(1, findUpperMedian(lengthsInBlocks));
 };
 
 /**
@@ -87,7 +89,9 @@ export const withoutIncidents = (intervals: readonly PodInterval[]): readonly Po
  */
 const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>): Episode[] => {
   const rates = [...blocks.values()].map(computeFailureRatio).sort((a, b) => a - b);
-  const medianRate = rates[Math.floor((rates.length - 1) / 2)] ?? 0;
+  // With the lower median, an outage in exactly half of the blocks is still the outlier.
+  const medianRate = rates[Math.floor((rates.length - 1) / 2)];
+  if (medianRate === undefined) return [];
   const episodes: Episode[] = [];
   for (const [index, { requests, failures }] of blocks) {
     const expected = medianRate * requests;

@@ -65,8 +65,9 @@ export const estimateDispersionAndTolerance = (
   if (!canCompareFailuresByPod(shortestBlocks)) return { dispersion: phiOverTime, tolerance: DEFAULT_TOLERANCE };
 
   // Lasting differences between stable's pods widen the canary's tolerance. They are factored out of the blocks, so
-  // that they do not also inflate the dispersion factor (phi).
-  const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
+  // that they do not also inflate phi. Finding them takes a first estimate of phi, or bursts would pass for them.
+  const preliminaryPhi = selectSignificantDispersion([shortestBlocks]);
+  const podEffects = estimateLastingPodDifferences(shortestBlocks, preliminaryPhi);
   const phiByPod = selectSignificantDispersion(blocksByLength.map((blocks) => withoutPodEffects(blocks, podEffects)));
   return { dispersion: Math.max(phiOverTime, phiByPod), tolerance: computeTolerance(podEffects, canaryPods) };
 };
@@ -110,7 +111,7 @@ const cutIntoBlocksOfEachLength = (intervals: readonly PodInterval[]): readonly 
 
 /**
  * Groups each pod's counts into time windows of length `ms`. A scrape interval belongs to the window that contains its
- * midpoint, and is skipped if it is longer than two windows.
+ * midpoint. It is skipped if it is longer than two windows, because most of its counts then belong to other windows.
  */
 const cutIntoBlocks = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
   const usable = intervals.filter(({ from, to, requests }) => requests > 0 && to - from <= 2 * ms);
@@ -139,7 +140,7 @@ const canCompareFailuresByPod = (groups: readonly CellGroup[]): boolean => {
 export interface DispersionEstimate {
   /** The variance of how failures are split, as a multiple of the variance expected by chance. */
   readonly value: number;
-  /** The standard error of the dispersion estimate under the null hypothesis of independent failures. */
+  /** The standard error if failures are independent, so that phi is 1. For another phi, it serves as a relative one. */
   readonly standardError: number;
 }
 
@@ -185,14 +186,14 @@ export const addFailureSplit = (sums: DispersionSums, group: readonly RequestCou
   for (const cell of group) squaredDeviation += (cell.failures - failures * (cell.requests / requests)) ** 2;
   const squaredShares = sumBy(group, (cell) => (cell.requests / requests) ** 2);
   const cubedShares = sumBy(group, (cell) => (cell.requests / requests) ** 3);
-  const variance =
-    2 * failures * (failures - 1) * (squaredShares - 2 * cubedShares + squaredShares ** 2) +
-    4 * failures * (cubedShares - squaredShares ** 2);
+  // Expanding the squares gives one term for each failure and one for each pair of failures, all uncorrelated.
+  const varianceOfPairs = 2 * failures * (failures - 1) * (squaredShares - 2 * cubedShares + squaredShares ** 2);
+  const varianceOfSingles = 4 * failures * (cubedShares - squaredShares ** 2);
   return {
     failures: sums.failures + failures,
     squaredDeviation,
     expectedDeviation: sums.expectedDeviation + failures * (1 - squaredShares),
-    variance: sums.variance + variance,
+    variance: sums.variance + (varianceOfPairs + varianceOfSingles),
   };
 };
 
@@ -232,7 +233,8 @@ const sumFailuresByPod = (blocks: readonly CellGroup[]) => {
  */
 const estimateLastingPodDifferences = (blocks: readonly CellGroup[], dispersion: number): PodEffects | null => {
   const pods = sumFailuresByPod(blocks);
-  // The whole history is one group, whose failures should be split in proportion to the expected ones.
+  // The whole history is one group, whose failures should be split in proportion to the expected ones. Those take the
+  // place of `requests`, of which only the shares are used.
   const group = pods.map(({ pod, failures, expected }) => ({ pod, failures, requests: expected }));
   const { value, standardError } = estimateDispersionFromFailureSplit([group]);
   if (value <= dispersion * (1 + MIN_STANDARD_ERRORS * standardError)) return null;
@@ -244,6 +246,7 @@ const estimateLastingPodDifferences = (blocks: readonly CellGroup[], dispersion:
   const deviationByChance = totalFailures - squaredExpected / totalFailures;
   const variance = ((value - dispersion) * deviationByChance) / squaredExpected;
   const besselCorrection = pods.length / (pods.length - 1);
+  // A pod that served only while no pod failed expects no failures, and counts as average.
   const ratios = new Map(pods.map(({ pod, failures, expected }) => [pod, expected === 0 ? 1 : failures / expected]));
   return { relativeFailureRatios: ratios, standardDeviation: Math.sqrt(variance * besselCorrection) };
 };

@@ -48,7 +48,7 @@ const MIN_BURSTS_FOR_ESTIMATE = 4;
  */
 const MAX_TRUSTED_STANDARD_ERROR = 0.25;
 /** These margins are in standard errors. Their false positives are measured, not proved (test/bench/analysis.md). */
-const STANDARD_ERROR_FACTORS = { seen: 1, longer: 2, margin: 0.5 } as const;
+const STANDARD_ERRORS = { toSeeBursts: 1, addedForSafety: 0.5, toPreferLong: 2 } as const;
 
 const EMPTY_VIEW: DispersionView = { sums: EMPTY_DISPERSION_SUMS, windowIndex: 0, currentWindow: [] };
 
@@ -87,7 +87,8 @@ export const addReferenceCountsToDispersionEstimate = (
 
 /**
  * Returns the view with the counts added to the cells of its current window. A cell is a pod or a block. The first
- * scrape of a later window closes the current one, whose split of failures is then added to the view's sums.
+ * scrape of a later window closes the current one, whose split of failures is then added to the view's sums. A closed
+ * window cannot be reopened, so a late scrape joins the current one. A scrape without requests has nothing to compare.
  */
 const addCountsToDispersionWindows = (
   view: DispersionView,
@@ -133,15 +134,14 @@ export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): O
 });
 
 /**
- * Returns the dispersion factor that the estimates show, or 1. The estimate from short windows counts only if it
- * exceeds 1 by `seen` standard errors. It is then raised by `margin` of them, in case it is too low. The estimate from
- * long windows replaces it if it is higher by `longer` standard errors.
+ * Returns the dispersion factor that the estimates show, or 1. The estimate from short windows counts only if it is
+ * clearly above 1, and is then raised in case it is too low. The estimate from long windows replaces it if it is
+ * clearly higher. A standard error is relative to the phi that it is applied to, so 3 with 0.2 is raised to 3.3.
  */
 const selectDispersion = (short: DispersionEstimate, long: DispersionEstimate): number => {
-  const { seen, margin, longer } = STANDARD_ERROR_FACTORS;
-  const areBurstsSeen = short.value > 1 + seen * short.standardError;
-  const shortPhi = areBurstsSeen ? short.value * (1 + margin * short.standardError) : 1;
-  const isLongHigher = long.value > shortPhi * (1 + longer * long.standardError);
+  const areBurstsSeen = short.value > 1 + STANDARD_ERRORS.toSeeBursts * short.standardError;
+  const shortPhi = areBurstsSeen ? short.value * (1 + STANDARD_ERRORS.addedForSafety * short.standardError) : 1;
+  const isLongHigher = long.value > shortPhi * (1 + STANDARD_ERRORS.toPreferLong * long.standardError);
   return isLongHigher ? long.value : shortPhi;
 };
 
@@ -157,9 +157,10 @@ const countHistoryFailures = ({ history }: Calibration): number =>
  * rollout's part of it is capped by how precise its estimate is. Twice the trusted standard error gives at most 1/4.
  */
 const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration: Calibration) => {
+  // The order is that of `DISPERSION_VIEWS`. The list is empty until the reference's first counts.
   const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
     groupings.map(({ sums, currentWindow }) => addWindowToSums(sums, currentWindow));
-  // Pods cannot be compared if most failures fell into windows with only one pod.
+  // Pods cannot be compared if most failures fell into windows with only one pod. Only `byTime` has counted those.
   const canComparePods = shortByPod.failures >= byTime.failures / 2;
   const shortSums = canComparePods ? shortByPod : byTime;
   const shortEstimate = toDispersionEstimate(shortSums);
@@ -167,8 +168,9 @@ const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration:
 
   const historyBursts = countHistoryFailures(calibration) / dispersion;
   const rolloutBursts = shortSums.failures / dispersion;
-  const precision = (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.standardError) ** 2;
-  const rolloutConfidence = Math.min(rolloutBursts / MIN_BURSTS_FOR_ESTIMATE, precision);
+  // The inverse variance grows in proportion to the data. A standard error of 0 gives Infinity, which sets no cap.
+  const precisionCap = (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.standardError) ** 2;
+  const rolloutConfidence = Math.min(rolloutBursts / MIN_BURSTS_FOR_ESTIMATE, precisionCap);
   return { dispersion, confidence: Math.min(1, historyBursts / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence) };
 };
 
@@ -177,14 +179,17 @@ const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration:
  *
  * Phi is learned from stable's failures. Until stable has enough of them, the canary's mean burst size is blended in.
  * Otherwise an early burst could roll back a good release: at 5% of the traffic, the first burst hits the canary in one
- * of 20 releases.
+ * of 20 releases. The canary's bursts can only raise phi, and an outage of the canary alone does not even do that.
  */
 export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
   const { dispersion, confidence } = estimateReferenceDispersion(overdispersion, calibration);
-  const meanCanaryBurst = overdispersion.testedFailures / Math.max(1, overdispersion.testedBursts);
+  const { testedFailures, testedBursts } = overdispersion;
+  if (testedBursts === 0) return dispersion;
+  const meanCanaryBurst = testedFailures / testedBursts;
   // Any failure raises the confidence above 0, unless its window had nothing to compare it with.
   const hasStableNeverFailed = confidence === 0 && overdispersion.groupings.every(hasNoFailureInCurrentWindow);
   const isCanaryOutage = hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE;
-  const assumedPhi = isCanaryOutage ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
+  if (isCanaryOutage) return dispersion;
+  const assumedPhi = Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
   return dispersion + (1 - confidence) * Math.max(0, assumedPhi - dispersion);
 };

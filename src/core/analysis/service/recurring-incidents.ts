@@ -13,12 +13,14 @@ export const getRecurringIncidentMs = ({ analysis }: Plan): Ms =>
 
 /** A symptom is present while it is above this multiple of its usual level. */
 const RAISED_FACTOR = 1.5;
+/** An incident's length is cut into this many windows, so that a gap between two incidents can show in one of them. */
 const WINDOWS_PER_INCIDENT = 3;
 
 /**
  * Says whether a symptom in the service's newest scrapes has outlasted the recurring incidents, may still end like one,
  * or has ended. It has outlasted them if there are none, or if it was raised in every window as far back as one could
- * reach. `usualLevel` is its healthy count for each request, such as 0.01 for an error rate of 1%.
+ * reach. `usualLevel` is its healthy count for each request, such as 0.01 for an error rate of 1%. A window without
+ * requests counts as not raised, so missing scrapes never make a symptom last longer.
  */
 export const compareWithRecurringIncidents = (
   plan: Plan,

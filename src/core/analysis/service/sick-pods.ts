@@ -17,12 +17,12 @@ const FAILING_POD = { factor: 4, logOdds: Math.log(1000), minShareInPart: 1 / 4 
 
 /** A pod must be seen for `minMs`, and be sick in each of `parts` parts of that time. A burst may hit any pod. */
 const OBSERVATION = { minMs: 40_000, parts: 3 } as const;
-/** A scrape that is early by up to this share of a part still belongs to that part. */
+/** Scrape times jitter, so an interval that begins up to this share of a part too early still belongs to that part. */
 const EARLY_SCRAPE_ALLOWANCE = 0.01;
 
 /**
  * A slow pod takes `factor` times as long as each other pod, over at least `requests` requests in each part. A slower
- * kind of node stays below that. With more than `maxLoad` times the requests of another pod, it is busy and not sick.
+ * kind of node stays below that. With more than `maxLoad` times the others' mean requests, it is busy and not sick.
  */
 const SLOW_POD = { factor: 3, requests: 10, maxLoad: 1.5 } as const;
 
@@ -46,29 +46,32 @@ const keepsFailing = ({ own, parts, others }: Suspect): boolean => {
 const staysSlow = (spec: PlannedLatency, { own, parts, others }: Suspect): boolean => {
   // Of only two pods, the faster one may be the sick one, because a failure takes no time.
   if (others.length < 2) return false;
-  const usualLatency = Math.max(...others.map(computeLevel));
+  const slowestOtherLatency = Math.max(...others.map(computeLevel));
+  const hasLatencySums = slowestOtherLatency > 0;
   const isBusy = own.requests > (SLOW_POD.maxLoad * sumRequestCounts(others).requests) / others.length;
-  if (usualLatency <= 0 || isBusy) return false;
+  if (!hasLatencySums || isBusy) return false;
+  // If the histogram's unit is unknown, the factor decides alone.
   const msPerUnit = getMsPerHistogramUnit(spec);
   const minIncrease = msPerUnit === null ? 0 : RELEVANT_SLOWDOWN.ms / msPerUnit;
-  const slowLatency = Math.max(SLOW_POD.factor * usualLatency, usualLatency + minIncrease);
+  const slowLatency = Math.max(SLOW_POD.factor * slowestOtherLatency, slowestOtherLatency + minIncrease);
   return parts.every((part) => part.requests >= SLOW_POD.requests && computeLevel(part) >= slowLatency);
 };
 
 /** Sums one pod's counts in equal parts of its time. Returns null if that time is too short or a part is empty. */
 const sumConsecutiveParts = (intervals: readonly PodInterval[]): readonly RequestCounts[] | null => {
-  const start = intervals[0]?.from ?? 0;
-  const durationMs = (intervals.at(-1)?.to ?? 0) - start;
+  const [first, last] = [intervals[0], intervals.at(-1)];
+  if (first === undefined || last === undefined) return null;
+  const durationMs = last.to - first.from;
   if (durationMs < OBSERVATION.minMs) return null;
   const parts = Map.groupBy(intervals, ({ from }) =>
-    Math.floor((OBSERVATION.parts * (from - start)) / durationMs + EARLY_SCRAPE_ALLOWANCE),
+    Math.floor((OBSERVATION.parts * (from - first.from)) / durationMs + EARLY_SCRAPE_ALLOWANCE),
   );
   return parts.size < OBSERVATION.parts ? null : [...parts.values()].map(sumRequestCounts);
 };
 
 /**
  * Returns the pod with the highest error rate or mean latency if it is sick, and otherwise null. For a latency metric,
- * `failures` holds the summed latency of an interval's requests.
+ * `failures` holds the summed latency of an interval's requests, so 10 requests of 0.2 s give 2, and a level of 0.2.
  */
 export const findSickPod = (spec: PlannedCounter, intervals: readonly PodInterval[]): SickPod | null => {
   const pods = [...Map.groupBy(intervals, ({ pod }) => pod)].map(([name, own]) => ({
@@ -77,7 +80,7 @@ export const findSickPod = (spec: PlannedCounter, intervals: readonly PodInterva
     counts: sumRequestCounts(own),
   }));
   const [worst, ...others] = pods.sort((a, b) => computeLevel(b.counts) - computeLevel(a.counts));
-  if (worst === undefined || others.length === 0 || worst.counts.failures === 0) return null;
+  if (worst === undefined || others.length === 0) return null;
   const parts = sumConsecutiveParts(worst.intervals);
   if (parts === null) return null;
 

@@ -26,6 +26,9 @@ type PlanSpec = Pick<Spec, 'steps' | 'analysis' | 'noDataTimeoutMs' | 'load' | '
 /**
  * Reports a plan that cannot get its minimum requests at stable's traffic. The rollout would wait for them, and then be
  * rolled back for lack of data. `history` covers stable's last minutes, and is null if unavailable.
+ *
+ * A history without any users gets its own message, even if it is too short for a request rate. Such a short one makes
+ * the rollback only a risk. With some users, a history that is too short or null is not reported.
  */
 export const checkTrafficIsSufficient = (
   where: string,
@@ -58,10 +61,11 @@ export const checkTrafficIsSufficient = (
 /** Says how long stable had no users, and how long the rollout would run before it gives up waiting for them. */
 const describeMissingUsers = ({ durationMs, trialScrapes }: IdlePeriod, spec: PlanSpec): string => {
   const { steps, analysis, noDataTimeoutMs } = spec;
-  // With `min-requests`, the first weight waits for requests. Otherwise the last one does, unless the canary has
-  // no series, which ends the rollout sooner.
+  // If each step needs its own requests, the first one with traffic waits for them, and otherwise the last one. A
+  // canary without any series ends the rollout sooner, so the total is an upper limit.
   const waitingStep = analysis.isMinRequestsPerStep ? steps.findIndex(({ weight }) => weight > 0) : steps.length - 1;
   const totalMs = noDataTimeoutMs + sumBy(steps.slice(0, waitingStep + 1), ({ intervalMs }) => intervalMs);
+  // A long history is rounded to minutes, so that 14m45s of scrapes reads as the 15m that were queried.
   const periodMs = durationMs < MIN_HISTORY_MS ? durationMs : Math.round(durationMs / MINUTE) * MINUTE;
   const trials =
     trialScrapes === 0 ? '' : ` (${formatCount(trialScrapes)} requests look like this action's own scrapes)`;
@@ -70,7 +74,8 @@ const describeMissingUsers = ({ durationMs, trialScrapes }: IdlePeriod, spec: Pl
 
 /**
  * Advises generating requests with `load`, with the YAML to add if the plan has none. The metrics also need
- * `on-no-data: ignore`, because generated requests do not count for them.
+ * `on-no-data: ignore`, because generated requests do not count for them. The YAML shows that only for a single
+ * preset. Any other list of metrics is left for the user to edit.
  */
 const buildGeneratedLoadAdvice = ({ load, metrics }: PlanSpec): Advice => {
   if (load !== undefined)
@@ -107,7 +112,7 @@ const describeRolloutShortage = (requestsPerMs: number, { steps, noDataTimeoutMs
   };
 };
 
-/** Describes the first step that cannot get `min-requests`, or returns null. */
+/** Describes the first step that cannot get `min-requests`, or returns null. A step at weight 0 needs no requests. */
 const describeStepShortage = (requestsPerMs: number, { steps, noDataTimeoutMs, analysis }: PlanSpec) => {
   const { minRequests } = analysis;
   const step = steps.find(
@@ -118,6 +123,7 @@ const describeStepShortage = (requestsPerMs: number, { steps, noDataTimeoutMs, a
 
   const totalMs = step.intervalMs + noDataTimeoutMs;
   const expected = Math.floor(estimateRequests(requestsPerMs, step.weight, totalMs));
+  // Both solve `estimateRequests` for `minRequests`: one for the weight, and one for an interval that needs no wait.
   const sufficientPercent = Math.ceil((minRequests * 100) / (requestsPerMs * totalMs));
   const sufficientMinutes = Math.ceil((minRequests * ALL_TRAFFIC) / (requestsPerMs * step.weight) / MINUTE);
   // Any one of these fixes is sufficient.

@@ -1,7 +1,7 @@
 // Infers from stable's history which probes the app counts, and removes them from that history.
 
 import { isProbeRoute, readRouteFromLabels } from '../../../base/model/http-routes.ts';
-import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -23,7 +23,7 @@ const MAX_SHORT_WINDOW_SHARE = 0.01;
  * if the app does not count scrapes.
  */
 const BUSY_REQUESTS_PER_SCRAPE = 10;
-/** Scrapes that are more frequent than this are only subtracted if the history shows them. */
+/** More frequent scrapes are only subtracted if the history shows them, as a wrong guess would remove more users. */
 const MIN_ASSUMED_SCRAPE_INTERVAL_MS: Ms = 5_000;
 /** The mean requests per scrape, without probes, may differ this much from 1 and still be only the scrapes. */
 const MAX_MEAN_DEVIATION = 0.1;
@@ -32,6 +32,11 @@ const MAX_MEAN_DEVIATION = 0.1;
 export const IDLE_WINDOW_MS: Ms = 55_000;
 /** The history shows what the app counts only if more than this share of its windows has few or no users. */
 const MIN_IDLE_WINDOW_SHARE = 0.25;
+
+/** A probe that is due in this last share of its interval may fall just outside a window. */
+const LATE_PROBE_ALLOWANCE = 0.05;
+/** At most this many missing runs of each probe are carried over, or probes that never came would cost later users. */
+const MAX_BACKLOG_PER_PROBE = 2;
 
 const withZeroValues = <AnySeries extends Series>(series: AnySeries): AnySeries => ({
   ...series,
@@ -44,7 +49,10 @@ const getSeriesRoute = (series: Series, { routeLabels }: Signals): string =>
 const isOnRoute = (series: Series, signals: Signals, route: string | null): boolean =>
   route === null || getSeriesRoute(series, signals) === route;
 
-/** Lists each pod's scrape intervals, counting only one route's requests. With a null `route`, all are counted. */
+/**
+ * Lists each pod's scrape intervals, counting only one route's requests. With a null `route`, all are counted. Other
+ * routes are zeroed and not dropped, so that a pod without the route's series still has intervals, with no requests.
+ */
 export const listScrapeIntervalsForRoute = (
   sample: Sample,
   signals: Signals,
@@ -86,16 +94,17 @@ export const withoutStartupProbes = (probes: readonly CountedProbe[]): readonly 
 /**
  * True if the pods almost always counted at least as many requests as the expected health probes. An app that falls
  * below that number cannot be counting its probes. Each scrape is expected to add `requestsPerScrape` more. Single
- * scrape intervals and longer windows are both tested.
+ * scrape intervals are tested because they show brief gaps between users, and longer windows because a single interval
+ * may be too short for a whole probe.
  */
 export const doRequestsAlwaysCoverProbes = (
   intervals: readonly PodInterval[],
   probes: readonly CountedProbe[],
   requestsPerScrape: number,
 ): boolean => {
-  // A probe that is due in the last 5% of its period may fall just outside the window.
+  // A probe every 10 s certainly comes twice in 30 s, and three times in 31 s.
   const countCertainProbes = (durationMs: Ms): number =>
-    sumBy(withoutStartupProbes(probes), ({ intervalMs }) => Math.floor(durationMs / intervalMs - 0.05));
+    sumBy(withoutStartupProbes(probes), ({ intervalMs }) => Math.floor(durationMs / intervalMs - LATE_PROBE_ALLOWANCE));
   const isShort = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
     requests < scrapeCount * requestsPerScrape + countCertainProbes(durationMs);
   const areRarelyShort = (windows: readonly PodWindow[]): boolean =>
@@ -116,6 +125,7 @@ export const selectProbesCountedByApp = (
   const counted: CountedProbe[] = [];
   for (const [route, routeProbes] of Map.groupBy(probes, (probe) => probe.route)) {
     const intervals = history === null ? [] : listScrapeIntervalsForRoute(history, signals, route);
+    // Whether scrapes are counted too is decided later, so none are expected here.
     if (doRequestsAlwaysCoverProbes(intervals, routeProbes, 0)) counted.push(...routeProbes);
   }
   return counted;
@@ -140,43 +150,58 @@ export const areProbesHiddenByUsers = (history: Sample | null, signals: Signals)
   return quietWindows.length <= MIN_IDLE_WINDOW_SHARE * windows.length;
 };
 
+/** Returns the requests that remain of a period's `requests` after the probes that were due in it. */
+const subtractDueProbes = (requests: number, durationMs: Ms, probes: readonly CountedProbe[]): number =>
+  requests - sumBy(probes, ({ intervalMs }) => durationMs / intervalMs);
+
+/** True if enough windows have nothing but their probes and one request for each scrape, give or take less than one. */
+const hasWindowsWithOnlyScrapes = (intervals: readonly PodInterval[], probes: readonly CountedProbe[]): boolean => {
+  const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
+  const hasOnlyScrapes = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
+    Math.abs(subtractDueProbes(requests, durationMs, probes) - scrapeCount) < 1;
+  return windows.filter(hasOnlyScrapes).length > MIN_IDLE_WINDOW_SHARE * windows.length;
+};
+
 /**
- * Detects whether an app counts its metrics scrapes as requests. With a `route`, only that route is examined.
+ * Lists each pod's scrape intervals from the first point of a route's series on. A scrape is counted after its
+ * response, so its series begins one scrape late. The interval before that would look like an uncounted scrape.
+ */
+const listIntervalsSinceRouteBegan = (history: Sample, signals: Signals, route: string | null) => {
+  const routeHistory = mapSampleSeries(history, (series) =>
+    isOnRoute(series, signals, route) ? series : { ...series, points: [] },
+  );
+  return listPodIntervals(withAppPodNames(routeHistory, signals), null);
+};
+
+/**
+ * Detects whether an app counts each metrics scrape as a request. `route` is the route on which it would count them, or
+ * null to examine all requests. The answer depends on the pods' requests, compared with their probes and scrapes:
  *
- * They are not counted if the pods had fewer requests than probes and scrapes, and counted if they had just that many.
- * With more, the history cannot tell. A busy app is then assumed to count them, and a quiet one is not, because
- * subtracting them could remove its real user requests. Without a history, the answer is `maybe`.
+ * - No history gives `maybe`.
+ * - Fewer requests give `not-counted`, and just that many give `counted`.
+ * - With more, the history cannot tell. A busy app is assumed to count scrapes, and gets `areScrapesAssumed`. A quiet
+ *   one gets `not-counted`, because subtracting scrapes could remove its few user requests.
  */
 export const detectWhetherScrapesAreCounted = (
   history: Sample | null,
   signals: Signals,
   route: string | null = null,
 ): Pick<Signals, 'scrapeCounting' | 'areScrapesAssumed'> => {
-  if (history === null) return { scrapeCounting: 'maybe' };
-  // Other routes are dropped, not zeroed. A scrape is counted after its response, so its series begins one scrape late.
-  const routeHistory = mapSampleSeries(history, (series) =>
-    isOnRoute(series, signals, route) ? series : { ...series, points: [] },
-  );
-  const intervals = listScrapeIntervalsForRoute(routeHistory, signals, null);
+  const intervals = history === null ? [] : listIntervalsSinceRouteBegan(history, signals, route);
   if (intervals.length === 0) return { scrapeCounting: 'maybe' };
   const probes = withoutStartupProbes(signals.probes).filter((probe) => route === null || probe.route === route);
-  if (!doRequestsAlwaysCoverProbes(intervals, probes, 1)) return { scrapeCounting: 'not-counted' };
+  const requestsPerScrape = 1;
+  if (!doRequestsAlwaysCoverProbes(intervals, probes, requestsPerScrape)) return { scrapeCounting: 'not-counted' };
 
-  const withoutProbes = (requests: number, ms: Ms): number =>
-    requests - sumBy(probes, ({ intervalMs }) => ms / intervalMs);
-  const meanPerScrape =
-    sumBy(intervals, ({ from, to, requests }) => withoutProbes(requests, to - from)) / intervals.length;
-  if (Math.abs(meanPerScrape - 1) < MAX_MEAN_DEVIATION) return { scrapeCounting: 'counted' };
+  const nonProbeRequests = sumBy(intervals, ({ from, to, requests }) => subtractDueProbes(requests, to - from, probes));
+  const meanPerScrape = nonProbeRequests / intervals.length;
+  if (Math.abs(meanPerScrape - requestsPerScrape) < MAX_MEAN_DEVIATION) return { scrapeCounting: 'counted' };
   // One burst, such as a few requests by hand, spoils the mean, but leaves the other windows with nothing but scrapes.
-  const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
-  const hasOnlyScrapes = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
-    Math.abs(withoutProbes(requests, durationMs) - scrapeCount) < 1;
-  if (windows.filter(hasOnlyScrapes).length > MIN_IDLE_WINDOW_SHARE * windows.length)
-    return { scrapeCounting: 'counted' };
+  if (hasWindowsWithOnlyScrapes(intervals, probes)) return { scrapeCounting: 'counted' };
 
   const areScrapesInfrequent = intervals.every(({ from, to }) => to - from >= MIN_ASSUMED_SCRAPE_INTERVAL_MS);
-  const isBusy = meanPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent;
-  return isBusy ? { scrapeCounting: 'counted', areScrapesAssumed: true } : { scrapeCounting: 'not-counted' };
+  const canAssumeScrapes = meanPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent;
+  return canAssumeScrapes ? { scrapeCounting: 'counted', areScrapesAssumed: true } : { scrapeCounting: 'not-counted' };
 };
 
 const getTotalIncrease = ({ points }: Series): number => (points.at(-1)?.[1] ?? 0) - (points[0]?.[1] ?? 0);
@@ -192,24 +217,27 @@ const estimateHealthProbesPerScrape = (
   requestsPerScrape: number,
 ): ReadonlyMap<Ms, number> => {
   const probesByTime = new Map<Ms, number>();
-  // One run of each probe is taken to be due at the start. At most two of each are carried over.
-  let overdue = probes.length;
+  // A probe's phase is unknown, so one run of each is taken to be due at the start. That may cost a user request each.
+  let backlog = probes.length;
   for (const [index, [at, value]] of points.entries()) {
     const previous = points[index - 1];
     if (previous === undefined) continue;
     const [previousAt, previousValue] = previous;
     let newlyDue = requestsPerScrape;
     for (const { intervalMs } of probes) newlyDue += (at - previousAt) / intervalMs;
-    const due = overdue + newlyDue;
+    const due = backlog + newlyDue;
     const probeCount = Math.max(0, Math.min(Math.floor(due), value - previousValue));
     probesByTime.set(at, probeCount);
-    overdue = Math.min(2 * probes.length, due - probeCount);
+    backlog = Math.min(MAX_BACKLOG_PER_PROBE * probes.length, due - probeCount);
   }
   return probesByTime;
 };
 
-/** Lowers each point of a counter by all probes so far. That sum starts again when the counter is reset. */
-const subtractProbesFromSeries = <AnySeries extends Series | BucketSeries>(
+/**
+ * Lowers each point of a counter by all probes so far. That sum starts again when the counter is reset. A bucket may
+ * have counted only some of the probes, so no more is removed than the counter rose.
+ */
+const subtractProbesFromSeries = <AnySeries extends Series>(
   series: AnySeries,
   probesByTime: ReadonlyMap<Ms, number>,
 ): AnySeries => {
@@ -222,21 +250,40 @@ const subtractProbesFromSeries = <AnySeries extends Series | BucketSeries>(
   return { ...series, points };
 };
 
-/** Subtracts one route's probes from each pod's busiest series on it, which is the one with its successes. */
+/**
+ * Estimates the probes and scrapes in `requestSeries`, by series id and then by time. A pod has several series, such as
+ * one for each status. All its probes are put on the busiest one, which is taken to hold its successes.
+ */
+const estimateProbesBySeries = (
+  requestSeries: readonly Series[],
+  probes: readonly CountedProbe[],
+  requestsPerScrape: number,
+): ReadonlyMap<string, ReadonlyMap<Ms, number>> => {
+  const probesBySeries = new Map<string, ReadonlyMap<Ms, number>>();
+  for (const podSeries of groupByPod(requestSeries)) {
+    const [busiest] = podSeries.sort((a, b) => getTotalIncrease(b) - getTotalIncrease(a));
+    if (busiest) probesBySeries.set(busiest.id, estimateHealthProbesPerScrape(busiest, probes, requestsPerScrape));
+  }
+  return probesBySeries;
+};
+
+/**
+ * Returns the sample without the probes that are counted on `route`. Null stands for the requests whose route is
+ * unknown: probes without one, and scrapes that the app counts. Those are looked for among the series of all routes.
+ */
 const subtractProbesOfRoute = (sample: Sample, signals: Signals, route: string | null): Sample => {
   const probes = withoutStartupProbes(signals.probes).filter((probe) => probe.route === route);
   const requestsPerScrape = route === null && signals.scrapeCounting === 'counted' ? 1 : 0;
   if (probes.length === 0 && requestsPerScrape === 0) return sample;
 
   const routeSeries = listRequestSeries(sample).filter((series) => isOnRoute(series, signals, route));
-  const probesBySeries = new Map<string, ReadonlyMap<Ms, number>>();
-  for (const podSeries of groupByPod(routeSeries)) {
-    const [busiest] = podSeries.sort((a, b) => getTotalIncrease(b) - getTotalIncrease(a));
-    if (busiest) probesBySeries.set(busiest.id, estimateHealthProbesPerScrape(busiest, probes, requestsPerScrape));
-  }
-  const subtract = <AnySeries extends Series>(series: AnySeries): AnySeries =>
-    subtractProbesFromSeries(series, probesBySeries.get(series.id) ?? new Map());
-  // A histogram's `_sum` has the same id as its buckets, but adds up durations and not requests, so it stays as it is.
+  const probesBySeries = estimateProbesBySeries(routeSeries, probes, requestsPerScrape);
+  const subtract = <AnySeries extends Series>(series: AnySeries): AnySeries => {
+    const probesByTime = probesBySeries.get(series.id);
+    return probesByTime === undefined ? series : subtractProbesFromSeries(series, probesByTime);
+  };
+  // All buckets of a histogram share an id, so each loses the probes. Its `_sum` has that id too, but adds up durations
+  // and not requests, so it stays as it is.
   if (sample.kind === 'buckets') return { ...sample, buckets: sample.buckets.map(subtract) };
   return mapSampleSeries(sample, subtract);
 };
