@@ -98,6 +98,7 @@ const prorateScrapesDuring = (
   const overlappingScrapes = scrapes.filter(({ from, to }) => to > range.from && from < range.to);
   return overlappingScrapes.map((scrape) => {
     const durationMs = scrape.to - scrape.from;
+    // A scrape without a duration lies wholly inside the range.
     const shareInRange = durationMs > 0 ? computeOverlapMs(scrape, range) / durationMs : 1;
     return prorateScrape(scrape, share * shareInRange);
   });
@@ -112,11 +113,14 @@ const pairWithReference = (
   scrapedTargets: readonly (readonly ScrapeReading[])[],
   targetCounts: Readonly<Record<'subject' | 'reference', number>>,
 ): ReadingPair => {
+  // The reading's own target counts, even if none looks live.
   const share = 1 / Math.max(1, targetCounts.subject);
   const reference = sumCountsIfAny(scrapedTargets.flatMap((scrapes) => prorateScrapesDuring(reading, scrapes, share)));
-  const scaleToAllTargets = Math.max(1, targetCounts.reference / Math.max(1, scrapedTargets.length));
-  const totalReferenceRequests = (reference?.requests ?? 0) * scaleToAllTargets;
-  return { stepIndex: reading.stepIndex, to: reading.to, subject: reading, reference, totalReferenceRequests };
+  const pair = { stepIndex: reading.stepIndex, to: reading.to, subject: reading, reference };
+  if (reference === null) return { ...pair, totalReferenceRequests: 0 };
+  // If 2 of 4 targets have been scraped, the total is twice their requests. Targets that are gone never scale it down.
+  const scaleToAllTargets = Math.max(1, targetCounts.reference / scrapedTargets.length);
+  return { ...pair, totalReferenceRequests: reference.requests * scaleToAllTargets };
 };
 
 /**
@@ -125,13 +129,17 @@ const pairWithReference = (
  */
 const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] => {
   const groups = Map.groupBy(pairs, ({ stepIndex, to }) => `${stepIndex} ${Math.round(to / 1000)}`);
-  return [...groups.values()].map((group) => ({
-    stepIndex: group[0]?.stepIndex ?? 0,
-    to: group[0]?.to ?? 0,
-    subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
-    reference: sumCountsIfAny(group.flatMap(({ reference }) => reference ?? [])),
-    totalReferenceRequests: sumBy(group, ({ totalReferenceRequests }) => totalReferenceRequests),
-  }));
+  return [...groups.values()].flatMap((group) => {
+    const [first] = group;
+    if (first === undefined) return [];
+    return {
+      stepIndex: first.stepIndex,
+      to: first.to,
+      subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
+      reference: sumCountsIfAny(group.flatMap(({ reference }) => reference ?? [])),
+      totalReferenceRequests: sumBy(group, ({ totalReferenceRequests }) => totalReferenceRequests),
+    };
+  });
 };
 
 /**
@@ -144,6 +152,7 @@ export const alignCanaryAndStableScrapes = (
 ): AlignedReadings => {
   const subjectTargets = groupByPod(testedReadings);
   const referenceTargets = groupByPod(referenceReadings);
+  // With very short intervals, a target's previous scrape must not pass for a simultaneous one.
   const toleranceMs = Math.min(SIMULTANEOUS_SCRAPE_MS, scrapeMs / 2);
   const settledPairs: ReadingPair[] = [];
   const provisionalPairs: ReadingPair[] = [];
@@ -155,7 +164,7 @@ export const alignCanaryAndStableScrapes = (
     const targetCounts = { subject: countLiveTargets(subjectTargets, to, scrapeMs), reference: referenceTargetCount };
     const pair = pairWithReference(reading, scrapedTargets, targetCounts);
 
-    const areAllScraped = scrapedTargets.length >= Math.max(1, referenceTargetCount);
+    const areAllScraped = scrapedTargets.length > 0 && scrapedTargets.length >= referenceTargetCount;
     const areOthersOverdue = getLastScrapeTime(referenceReadings) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
     if (areAllScraped || areOthersOverdue) {
       settledPairs.push(pair);

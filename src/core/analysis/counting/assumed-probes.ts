@@ -16,6 +16,7 @@ import { countExpectedRequests } from './expected-requests.ts';
 import { type Cursors, listSeenPods } from './increments.ts';
 import { listPodIntervals, type PodInterval } from './intervals.ts';
 
+/** This key in the cursors is a flag. Its time and value are never read. */
 const DISPROVED_KEY = 'probes-not-counted';
 
 /** True if a ready canary has never had a series. It would have one if the app counted its readiness probe. */
@@ -31,7 +32,8 @@ const PROBE_DELAY_SHARE = 0.2;
 const hasFewerRequestsThanProbes = (scrapes: readonly PodInterval[], probes: readonly CountedProbe[]): boolean => {
   const countDueProbes = (ms: Ms): number =>
     sumBy(probes, ({ intervalMs }) => Math.max(0, Math.floor(ms / intervalMs - PROBE_DELAY_SHARE)));
-  // One probe can time out without the pod becoming unready.
+  // A single probe can time out once without the pod becoming unready. Several probes get no allowance, which errs
+  // towards disproving the assumption.
   const allowedTimeouts = probes.length === 1 ? 1 : 0;
   for (const start of scrapes.keys()) {
     let requests = 0;
@@ -54,8 +56,10 @@ const isCanaryMissingProbes = ({ plan, stage, observation }: Rollout, { probes }
   if (!hasStageFlag(stage, 'holdsStep') || verifiedAt === null || observation?.canary?.replicas !== 1) return false;
   // Without a history, the service may have no users, and a mistake would let the probes pass for users.
   if (getMetricCalibration(plan.analysis, canary.metric).history === null) return false;
-  const scrapes = listPodIntervals(canary, null).filter(({ from }) => from >= verifiedAt);
+  const noLatencyBound = null;
+  const scrapes = listPodIntervals(canary, noLatencyBound).filter(({ from }) => from >= verifiedAt);
   const podCount = new Set(scrapes.map(({ pod }) => pod)).size;
+  // On a pod that has just become ready, a startup probe has stopped, and a delayed probe may not have begun.
   const runningProbes = probes.filter(({ isStartup, isDelayed }) => !isStartup && !isDelayed);
   return podCount === 1 && hasFewerRequestsThanProbes(scrapes, runningProbes);
 };
@@ -66,6 +70,7 @@ export const checkAssumedProbes = (rollout: Rollout, cursors: Cursors, signals?:
   // An app may count the probes of one path, but not of another.
   if (!signals.hasOnlyReadinessPath) return cursors;
   const { observation, stage, analysis } = rollout;
+  // Missing requests prove nothing if a probe may have gone unanswered. A canary without a record has had no incident.
   const { restarts = 0, readinessFailures = 0 } = analysis.pods?.canary ?? {};
   const isReady = hasStageFlag(stage, 'needsReadyCanary') && (observation?.canary?.ready ?? 0) > 0;
   const hasAnsweredProbes = isReady && restarts + readinessFailures === 0;
@@ -88,7 +93,8 @@ export const withoutDisprovedAssumptions = (signals: Signals, cursors: Cursors):
   if (!signals.areProbesAssumed || !wereProbesDisproved(cursors)) return signals;
   const probes = signals.probes.filter(({ route }) => route !== null);
   if (!signals.areScrapesAssumed) return { ...signals, probes };
-  const { directScrape: _unused, areScrapesAssumed: _disproved, ...certain } = signals;
+  // `directScrape` would have Prometheus's scrapes subtracted as one more probe.
+  const { directScrape: _dropped, areScrapesAssumed: _disproved, ...certain } = signals;
   return { ...certain, probes, scrapeCounting: 'not-counted' };
 };
 
@@ -101,7 +107,9 @@ export const mayHaveHadTraffic = (
   const { desired } = traffic;
   // The recorded weights do not cover these kinds of traffic.
   if (plan.controller !== undefined || desired.mirror > 0 || desired.headerRouting !== null) return true;
+  // A control's pods get users, but the recorded weight is the new version's, which is then 0.
   if (findRunningControl(analysis)?.servedSince !== undefined) return true;
+  // The canary's weight is 0 until its first change.
   const firstWeight = record.weightChanges.findLast(({ at }) => at <= from)?.weight ?? 0;
   const laterWeights = record.weightChanges.filter(({ at }) => at > from && at <= to).map(({ weight }) => weight);
   // The desired weight may be in effect before it is confirmed and recorded.
@@ -124,14 +132,15 @@ export const mayUsersHaveBeenSubtracted = ({ plan, analysis }: Rollout, name: st
   // Without a history, the service may have so few users that probes would hide their failures in every step.
   if (getMetricCalibration(plan.analysis, name).history === null) return false;
   // Only a preset's error metric measures the traffic. Its `assumedScrapes` also counts the assumed probes.
-  const { traffic, assumedScrapes: subtractedRequests = 0 } =
-    analysis.metrics.find((metric) => metric.traffic && metric.assumedScrapes) ?? {};
-  // Under Flagger or Argo Rollouts the traffic is never measured, so the probes stay subtracted.
-  const canMeasureTraffic = plan.controller === undefined;
-  if (traffic === undefined) return canMeasureTraffic;
-  const { answered, due } = countExpectedRequests(traffic, plan);
+  const errorMetric = analysis.metrics.find((metric) => metric.traffic && metric.assumedScrapes);
+  if (errorMetric?.traffic === undefined || errorMetric.assumedScrapes === undefined) {
+    // The answer is not known yet. Under Flagger or Argo Rollouts it never will be, so the probes stay subtracted.
+    return plan.controller === undefined;
+  }
+  const { answered, due } = countExpectedRequests(errorMetric.traffic, plan);
+  const isTooEarlyToTell = due === 0;
   const missingUsers = due - answered;
-  return due === 0 || missingUsers >= MIN_MISSING_SHARE_OF_PROBES * subtractedRequests;
+  return isTooEarlyToTell || missingUsers >= MIN_MISSING_SHARE_OF_PROBES * errorMetric.assumedScrapes;
 };
 
 /**

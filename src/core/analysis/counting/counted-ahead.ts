@@ -82,7 +82,8 @@ const groupCountersByPod = <Item extends Series | Increment>({ requests, failure
 
 /**
  * Finds the part of one pod's increase in this poll that an earlier job has counted, which is the overlap. If that job
- * counted up to 120 and this poll reads from 100 to 115, all 15 are removed, and an overlap of 5 remains.
+ * counted up to 120 and this poll reads from 100 to 115, all 15 are removed, an overlap of 5 remains, and the pod is
+ * still counted up to 120 (`countedValue`). If that job stopped below 100, the overlap is negative and removes nothing.
  *
  * `earlierValue` is known only in this job's first poll of the pod. Later polls get the remainder as `carriedOverlap`.
  */
@@ -111,7 +112,9 @@ export const withoutRequestsCountedAhead = (
   sample: CounterSample,
   poll: PollIncrements,
 ): PollIncrements & Pick<MetricState, 'directScrapeSums'> => {
-  if (metric.directScrapeSums === undefined && sample.hasDirectScrape !== true) return poll;
+  const isScrapedDirectly = sample.hasDirectScrape === true;
+  const wasScrapedDirectly = metric.directScrapeSums !== undefined;
+  if (!isScrapedDirectly && !wasScrapedDirectly) return poll;
   const seriesByPod = groupCountersByPod(groupSeriesByRole(sample));
   const incrementsByPod = groupCountersByPod(poll.increments);
   const cursors = { ...poll.cursors };
@@ -121,8 +124,9 @@ export const withoutRequestsCountedAhead = (
     const podKey = toPodKey(sample.version, pod);
     const earlierCounters = findEarlierJobCounters(metric, sample.version, pod);
     const countedValues = { requests: 0, failures: 0 };
-    let isAhead = sample.hasDirectScrape === true;
+    let hasOverlapLeft = false;
     for (const role of ['requests', 'failures'] as const) {
+      // The overlap that is left for the next poll is kept as a cursor's value. That cursor's time is unused.
       const key = `overlap|${role}|${podKey}`;
       const carriedOverlap = cursors[key]?.[1] ?? 0;
       const overlap = measureOverlap(seriesByPod[role].get(pod) ?? [], incrementsByPod[role].get(pod) ?? [], {
@@ -131,13 +135,14 @@ export const withoutRequestsCountedAhead = (
       });
       fractions[role].set(pod, overlap.fractions);
       countedValues[role] = overlap.countedValue;
-      isAhead ||= overlap.remainingOverlap > 0;
+      hasOverlapLeft ||= overlap.remainingOverlap > 0;
       if (overlap.remainingOverlap > 0) cursors[key] = [0, overlap.remainingOverlap];
       else delete cursors[key];
     }
     // Deleting the pod first moves it to the end, so that the pods that were read last are saved.
     countedAhead.delete(podKey);
-    if (isAhead) countedAhead.set(podKey, countedValues);
+    const isAheadOfPrometheus = isScrapedDirectly || hasOverlapLeft;
+    if (isAheadOfPrometheus) countedAhead.set(podKey, countedValues);
   }
   const increments = {
     requests: scaleIncrements(poll.increments.requests, fractions.requests),

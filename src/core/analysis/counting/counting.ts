@@ -29,7 +29,7 @@ import {
   resumeRestartedCounters,
 } from './increments.ts';
 import { groupByPod } from './intervals.ts';
-import { getLastPointTime, type NewSeriesOptions } from './new-series.ts';
+import { getLastPointTime, listRequestSeries, type NewSeriesOptions } from './new-series.ts';
 import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
 import {
   type CounterSample,
@@ -114,43 +114,35 @@ export interface CountingOptions extends NewSeriesOptions {
 
 /**
  * Turns one version's raw counter samples into request and failure counts for each scrape interval. Each request is
- * counted once, and only if it belongs to this rollout. See docs/concepts/canary-analysis.md.
+ * counted once, and only if it belongs to this rollout. The result also holds the state for the next poll, and says
+ * whether requests are missing. See docs/concepts/canary-analysis.md.
  */
 export const countVersionRequests = (
   metric: MetricState,
   providerSample: CounterSample,
   options: CountingOptions,
 ): PollCounts => {
-  const { version, countFrom, stepSince = countFrom, analysedSince = countFrom, latencyBounds, signals } = options;
+  const { version, countFrom, stepSince = countFrom, analysedSince = countFrom } = options;
+  // An earlier job's direct scrapes may have counted further than Prometheus had. Those requests are "counted ahead".
   const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, countFrom);
-  const { generatedRequests } = sample;
-  const isHistogram = sample.kind === 'buckets';
   const series = groupSeriesByRole(sample);
   const decreasesByPod = classifyCounterDecreases(metric, series, options);
   const { firstValues, ...extracted } = extractIncrementsByRole(metric.cursors, series, decreasesByPod, options);
-  const newCounts = withoutRequestsCountedAhead(metric, sample, extracted);
+  const newIncrements = withoutRequestsCountedAhead(metric, sample, extracted);
+  const { readings, cursors, assumedScrapes, listedRoutes } = buildUserReadings(metric, sample, newIncrements, options);
 
-  // The increments become one reading for each target and scrape, without generated load and probes.
-  const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
-  const merged = mergeIncrementsByScrape(newCounts.increments, { isHistogram, latencyBounds, signals, listedRoutes });
-  const load = { version, signals, isHistogram, generatedRequests: generatedRequests ?? [], series: series.requests };
-  const noLoad = withoutGeneratedLoad(merged.readings, newCounts.cursors, load);
-  const { readings, cursors, assumedScrapes } = withoutProbeRequests(noLoad.readings, noLoad.cursors, options);
-
-  // The requests before a pod's first scrape belong to the totals, because this rollout created the pod. A preset's are
-  // already in `readings`, unless they may be test traffic. With `load`, they may be generated requests.
-  const areFirstValuesUsers = signals === undefined && generatedRequests === undefined;
-  const totals = areFirstValuesUsers ? addRequestCounts(sumUserCounts(readings), firstValues) : sumUserCounts(readings);
+  const userCounts = sumUserCounts(readings);
+  const totals = areFirstValuesUsers(sample, options) ? addRequestCounts(userCounts, firstValues) : userCounts;
   const scrapeTimes = listLatestScrapeTimes(series.requests, options.scrapeMs);
   const gapOptions = { keyPrefix: `requests|${version}`, decreasesByPod };
   return {
     cursors,
-    directScrapeSums: newCounts.directScrapeSums,
+    directScrapeSums: newIncrements.directScrapeSums,
     suspectedResets: trackPendingDecreases(metric.suspectedResets, decreasesByPod, options),
     restartFingerprints: recordContainerInstanceAfterReset(metric, decreasesByPod, options),
     readings,
     analysedReadings: readings.filter((each) => each.to > analysedSince && shouldAnalyseScrape(each, cursors, options)),
-    listedRoutes: merged.routes,
+    listedRoutes,
     stepCounts: sumUserCounts(readings.filter(({ to }) => to > stepSince)),
     totals,
     assumedScrapes,
@@ -161,6 +153,31 @@ export const countVersionRequests = (
     podsWithCounterDrop: listPodsWithDecrease(decreasesByPod, 'unexplained'),
   };
 };
+
+/** Merges the increments into one reading for each target and scrape, without generated load and probes. */
+const buildUserReadings = (
+  metric: MetricState,
+  sample: CounterSample,
+  { increments, cursors }: PollIncrements,
+  options: CountingOptions,
+): Pick<PollCounts, 'readings' | 'cursors' | 'assumedScrapes' | 'listedRoutes'> => {
+  const { version, latencyBounds, signals } = options;
+  const { generatedRequests = [] } = sample;
+  const isHistogram = sample.kind === 'buckets';
+  // Only a limited number of routes are counted by name. The list begins with stable's busiest, and grows in each poll.
+  const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
+  const merged = mergeIncrementsByScrape(increments, { isHistogram, latencyBounds, signals, listedRoutes });
+  const loadOptions = { version, signals, isHistogram, generatedRequests, series: listRequestSeries(sample) };
+  const withoutLoad = withoutGeneratedLoad(merged.readings, cursors, loadOptions);
+  return { ...withoutProbeRequests(withoutLoad.readings, withoutLoad.cursors, options), listedRoutes: merged.routes };
+};
+
+/**
+ * True if the requests that new series began with, and that no reading holds, belong to the totals. A preset's readings
+ * lack them only if they may be test traffic. With `load`, they may be generated requests.
+ */
+const areFirstValuesUsers = ({ generatedRequests }: CounterSample, { signals }: CountingOptions): boolean =>
+  signals === undefined && generatedRequests === undefined;
 
 /** Extracts a version's increments. `firstValues` sums what new series began with, if the increments lack it. */
 const extractIncrementsByRole = (
@@ -207,7 +224,10 @@ export const sumUserCounts = (readings: readonly ScrapeReading[], stream = 0): U
   return probes.length === 0 ? counts : { ...counts, assumedProbes: sumScrapedCounts(probes, stream) };
 };
 
-/** Finds the pods whose counters have decreased since the last poll, and the cause for each. */
+/**
+ * Finds the pods whose counters have decreased since the last poll, and the cause for each. Series without a pod are
+ * listed under ''. Latency sums are left out, because the tests add up and compare numbers of requests.
+ */
 const classifyCounterDecreases = (
   metric: MetricState,
   series: ListsByRole<Series>,
@@ -230,7 +250,7 @@ const classifyCounterDecreases = (
 /**
  * True if one target's drops look as if the router had deleted the version's counters. It deletes all of them together,
  * and each returns with its next request. So either a counter that dropped has missed a scrape, or the drop is large
- * and no current counter exceeds the largest that dropped. Prometheus replicas that disagree cause neither.
+ * and includes the largest counter. Prometheus replicas that disagree can halve only a small one, such as that of 5xx.
  */
 const isResetByRouter = (series: readonly Series[], drops: readonly CounterDrop[], scrapeMs: Ms): boolean => {
   const hasMissedScrape = drops.some(({ gapMs }) => gapMs > MAX_SCRAPE_GAP_INTERVALS * scrapeMs);
@@ -238,6 +258,8 @@ const isResetByRouter = (series: readonly Series[], drops: readonly CounterDrop[
   const largestDropped = maxBy(drops, ({ valueBefore }) => valueBefore);
   const lastScrapeAt = getLastPointTime(series);
   const lastPoints = series.flatMap(({ points }) => points.slice(-1));
+  // A deleted series that has not returned still ends with its old value, so only the newest scrape is compared. Points
+  // within half an interval belong to one scrape.
   const currentPoints = lastPoints.filter(([at]) => lastScrapeAt - at <= scrapeMs / 2);
   return hasDroppedByHalf(drops) && currentPoints.every(([, value]) => value <= largestDropped);
 };
@@ -259,9 +281,11 @@ const listLatestScrapeTimes = (series: readonly Series[], scrapeMs: Ms): readonl
  */
 const shouldAnalyseScrape = ({ pod, from, to }: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean => {
   const { version, ignoreFirstMs, stableUpdate } = options;
+  // A pod whose first scrape is unknown counts as old.
   const firstSeenAt = getPodFirstSeenTime(cursors, version, pod) ?? 0;
   if (ignoreFirstMs > 0 && to <= firstSeenAt + ignoreFirstMs) return false;
   if (stableUpdate == null) return true;
+  // A series without a pod may mix old and new pods, whenever it appeared.
   const isUpdatedPod = pod !== null && firstSeenAt > stableUpdate.from;
   return isUpdatedPod || from >= stableUpdate.to;
 };
@@ -286,7 +310,8 @@ const hasDroppedByHalf = (drops: readonly CounterDrop[]): boolean =>
 /**
  * Returns why a pod's counters decreased. The cause is `pending` until the pod's status has been read after the
  * decrease was first noticed, because only such a status can confirm a restart. A new container with far lower counters
- * is a `reset-to-zero`. Otherwise, counters that stay low show a `process-restart` inside the container.
+ * is a `reset-to-zero`. Otherwise, counters that stay low show a `process-restart` inside the container. Any other
+ * decrease is `unexplained`.
  */
 const explainDecreaseByPodStatus = (
   { suspectedResets, restartFingerprints }: MetricState,
@@ -295,7 +320,9 @@ const explainDecreaseByPodStatus = (
   { version, podStatus, podStatusAt }: CountingOptions,
 ): CounterDecrease => {
   const noticedAt = findNoticeTime(suspectedResets, version, pod);
-  if (noticedAt === undefined || podStatus?.restartFingerprints == null || podStatusAt <= noticedAt) return 'pending';
+  const werePodsRead = podStatus?.restartFingerprints != null;
+  const isFirstNoticed = noticedAt === undefined;
+  if (isFirstNoticed || !werePodsRead || podStatusAt <= noticedAt) return 'pending';
   const current = findContainerInstance(podStatus, pod);
   const recorded = restartFingerprints[buildVersionPodKey(version, pod)];
   const hasContainerRestarted = current !== undefined && recorded !== undefined && current !== recorded;
@@ -325,8 +352,9 @@ const trackPendingDecreases = (
 };
 
 /**
- * After a counter reset, records which container instance the pod's counters now come from. The same is done after an
- * unexplained decrease, if no instance was recorded for the pod yet.
+ * Returns the container instance that each pod's counters come from. A reset replaces the pod's entry, so that the same
+ * restart cannot explain a later decrease. An unexplained decrease only fills a missing entry, so that a later restart
+ * can be detected.
  */
 const recordContainerInstanceAfterReset = (
   metric: MetricState,
@@ -347,7 +375,7 @@ const recordContainerInstanceAfterReset = (
 /**
  * Records which container instance each pod's counters belong to, so that a later restart can be detected. Until a
  * pod's counters are first read, each poll overwrites its entry with the newest instance. After that, this function
- * leaves the entry alone.
+ * leaves the entry alone. `restartFingerprints` is null if this poll did not read the pods.
  */
 export const recordContainers = (
   metric: MetricState,

@@ -40,6 +40,7 @@ export const countScrapesPerPod = (readings: readonly ScrapeReading[], providerM
     providerMs === null ? 1 : Math.min(1, (EARLY_SCRAPE_MARGIN * ms) / providerMs);
   const counts: number[] = [];
   for (const podReadings of Map.groupBy(readings, ({ pod }) => pod ?? '').values()) {
+    // Readings that end together are one scrape. Taking the shortest errs towards waiting longer for a drain.
     const scrapes = [...Map.groupBy(podReadings, ({ to }) => to).values()];
     const durations = scrapes.map((scrape) => Math.min(...scrape.map(({ from, to }) => to - from)));
     counts.push(sumBy(durations, toScrapeCount));

@@ -40,10 +40,12 @@ export const excludeEarlierCanarySamples = (
   spec: PlannedMetric,
   answers: SampleLookup,
 ): { readonly metric: MetricState; readonly answers: SampleLookup } => {
+  // A canary can have users before any step has begun, as when another client gives it a weight.
   const firstStepAt = record.steps[0]?.startedAt ?? traffic.firstTrafficAt;
   // Neither a query's value nor the time buckets of a provider such as CloudWatch are raw counters.
   if (spec.kind === 'measured' || spec.provider !== undefined || firstStepAt === null) return { metric, answers };
 
+  // Scrapes are matched by `pod`, so that field must name the app's pod, whichever label holds it.
   const samples = [answers('canary'), answers('stable')].flatMap((sample) =>
     sample === undefined ? [] : [withAppPodNames(sample, spec.signals)],
   );
@@ -95,8 +97,10 @@ const findDeletedSeriesEnd = ({ pod, points }: Series, newestScrapeAt: Ms, conte
 
   const [nextAt, nextValue] = nextPoint;
   const hasFallen = nextValue < oldValue;
+  // A gap alone may be a failed scrape. The series was absent only if its target was scraped between its two points.
+  const sameScrapeMs = scrapeMs / 2;
   const wasAbsent =
-    hasMissedScrapeBy(nextAt) && wasPodScrapedBetween(requestSeries, pod, endAt + scrapeMs / 2, nextAt - scrapeMs / 2);
+    hasMissedScrapeBy(nextAt) && wasPodScrapedBetween(requestSeries, pod, endAt + sameScrapeMs, nextAt - sameScrapeMs);
   // With a Traefik IngressRoute, stable's series get another name while a canary exists, so they can be deleted too.
   // Stable needs stronger proof of a deletion than the canary, because its counters can be days old. Counting one of
   // them from 0 by mistake would distort the comparison.
@@ -104,7 +108,10 @@ const findDeletedSeriesEnd = ({ pod, points }: Series, newestScrapeAt: Ms, conte
   return wasDeleted ? endAt : null;
 };
 
-/** Forgets the last processed point of each deleted series, unless it is newer than the deletion. */
+/**
+ * Returns the cursors without the last processed point of each deleted series, against which the new series would look
+ * like a counter drop. A point from after the deletion already belongs to the new series, and stays.
+ */
 const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
   if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
   const series = groupSeriesByRole(sample);
@@ -112,6 +119,7 @@ const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap
   for (const role of SERIES_ROLES) {
     for (const { id } of series[role]) {
       const key = `${role}|${sample.version}|${id}`;
+      // A bucket's id has its bound as a prefix here, but not in `ends`.
       const endAt = ends.get(role === 'buckets' ? parseBucketId(id).histogramId : id);
       const processedAt = cursors[key]?.[0];
       if (endAt !== undefined && processedAt !== undefined && processedAt <= endAt) delete remaining[key];

@@ -11,10 +11,9 @@ import { listSeenPods } from './increments.ts';
  * overdue. If 1s is planned and a pod was scraped at 10s and 14s, its time is 17s.
  */
 export const listLastCanaryScrapes = ({ plan }: Rollout, { recentScrapes }: MetricState): Map<string | null, Ms> => {
-  const scrapesByPod = Map.groupBy(recentScrapes?.readings.canary ?? [], ({ pod }) => pod);
   const lastScrapes = new Map<string | null, Ms>();
-  for (const [pod, scrapes] of scrapesByPod) {
-    const { from = 0, to = 0 } = scrapes.at(-1) ?? {};
+  // The scrapes are oldest first, so each pod's last one remains.
+  for (const { pod, from, to } of recentScrapes?.readings.canary ?? []) {
     const delayMs = Math.max(0, to - from - plan.timings.counterIntervalMs);
     lastScrapes.set(pod, to + delayMs);
   }
@@ -29,13 +28,14 @@ const getOldestScrapeTime = ({ recentScrapes }: MetricState): Ms =>
   Math.min(recentScrapes?.readings.canary[0]?.from ?? Infinity, recentScrapes?.readings.stable[0]?.from ?? Infinity);
 
 /**
- * Counts the canary pods that were scraped once, but not in the `periodMs` before the newest scrape of either version.
- * Pods that have been deleted do not count.
+ * Counts the canary pods that were scraped earlier, but not in the `periodMs` before the newest scrape of either
+ * version. Pods that have been deleted do not count.
  */
 export const countUnscrapedCanaryPods = (rollout: Rollout, metric: MetricState, periodMs: Ms): number => {
   const { plan, observation } = rollout;
   const periodStart = getNewestScrapeTime(metric) - periodMs;
   const lastScrapes = listLastCanaryScrapes(rollout, metric);
+  // A router's series name the router's pods, which are not the canary's.
   const podPrefix = `${plan.target.canaryDeployment}-`;
   const seenPods = listSeenPods(metric.cursors, 'canary').filter(({ name }) => name.startsWith(podPrefix));
   const unscrapedPods = seenPods.filter(({ name, firstSeenAt }) => {
@@ -44,6 +44,7 @@ export const countUnscrapedCanaryPods = (rollout: Rollout, metric: MetricState, 
     return (lastScrapes.get(name) ?? scrapesExpectedSince) < periodStart;
   });
 
+  // The keys of `restartFingerprints` are the names of the existing pods. It is null if this poll did not read them.
   const { ready = 0, restartFingerprints: livePods = null } = observation?.canary ?? {};
   if (livePods !== null) return unscrapedPods.filter(({ name }) => Object.hasOwn(livePods, name)).length;
   // Without the pods' names, all pods beyond the number of ready ones are taken to be deleted.

@@ -13,9 +13,11 @@ const findGapStart = ({ record, effects }: Rollout, metric: MetricState, version
   // A gap that the last job could not close continues.
   const countedUntil = metric.uncountedSince?.[version] ?? metric.sampledAt;
   if (countedUntil !== null) return countedUntil;
-  // `sampledAt` stays null while the other version has no data, but this version is counted all the same.
+  // `sampledAt` stays null while the other version has no data, but this version is counted all the same. Its totals
+  // then date from the last save.
   const wasVersionCounted = metric.total[version].requests > 0;
   if (wasVersionCounted) return effects.savedAt;
+  // Nothing was counted, so the whole current step is missing. Before the first step, only the last save is known.
   return record.steps.at(-1)?.startedAt ?? effects.savedAt;
 };
 
@@ -23,6 +25,7 @@ const findGapStart = ({ record, effects }: Rollout, metric: MetricState, version
 export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
   const { traffic, stage, promotion } = saved;
   const countsRequests = metric.streams.length > 0;
+  // A canary that has had users may still serve some at weight 0, for as long as the stage reads the metrics.
   const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metricsMode !== 'off';
   const mayHaveHadUsers = mayBeDraining || doesCanaryServeUsers(saved, traffic.desired);
   if (!countsRequests || !mayHaveHadUsers) return metric;

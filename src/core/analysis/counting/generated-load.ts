@@ -28,6 +28,8 @@ interface GeneratedLoadOptions {
  * its response reaches the runner, and the two clocks differ.
  */
 const CLOCK_SKEW_MS: Ms = 500;
+/** A generated request this close to a scrape may only show in the next one. The margin errs towards subtracting it. */
+const NEAR_SCRAPE_MS: Ms = 2 * CLOCK_SKEW_MS;
 /** This many generated requests are enough to show whether a counter includes them. */
 const MIN_REQUESTS_TO_DETECT_COUNTING = 10;
 /** A counter includes all generated requests or none, so the limit lies halfway. */
@@ -57,12 +59,14 @@ const detectWhetherLoadIsCounted = (
   }
 };
 
+/** True for a segment of a route template that stands for any value: `{id}`, `:id`, `<id>`, `*` or `#id`. */
+const isParameter = (segment: string): boolean => /^[{:<*#]/.test(segment);
+
 /** Route templates such as `/orders/{id}` and `/orders/:id` match the path `/orders/7`. */
 const matchesRouteTemplate = (route: string, path: string): boolean => {
   const routeSegments = route.split('/');
   const pathSegments = path.split('/');
   if (routeSegments.length !== pathSegments.length) return false;
-  const isParameter = (segment: string): boolean => /^[{:<*#]/.test(segment);
   return routeSegments.every((segment, index) => segment === pathSegments[index] || isParameter(segment));
 };
 
@@ -76,7 +80,8 @@ const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly st
 
 /**
  * Subtracts up to `maxRequests` requests with this status from one route of an error metric, but no more than the route
- * has. A 503 is looked for under `503`, and then under `5xx`.
+ * has. A 503 is looked for under `503`, and then under `5xx`. The requests, that status and the failures all fall. The
+ * failures have their own limit, because the metric may not count every 5xx as failed.
  */
 const subtractFromCounters = (
   reading: ScrapeReading,
@@ -90,7 +95,8 @@ const subtractFromCounters = (
   const withSameStatus = statusName === undefined ? 0 : getCount(statusName);
   // Series without a status label only tell failures from successes.
   const withSameOutcome = isFailure ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY);
-  const hasStatuses = Object.keys(reading.counts).some((key) => isHttpStatusOrZero(parseCountKey(key)[0]));
+  const countKeys = Object.keys(reading.counts).map(parseCountKey);
+  const hasStatuses = countKeys.some(([countName]) => isHttpStatusOrZero(countName));
   const amount = Math.max(0, Math.min(maxRequests, hasStatuses ? withSameStatus : withSameOutcome));
   const failures = isFailure ? Math.min(amount, getCount(FAILED_KEY)) : 0;
 
@@ -120,22 +126,22 @@ const subtractFromHistogram = (reading: ScrapeReading, maxRequests: number, rout
   return { ...reading, requests, failures, counts };
 };
 
-/** Subtracts up to `count` requests from the routes that may have counted them. `remaining` were not found there. */
+/** Subtracts up to `count` requests from the routes that may have counted them. `notFound` are left over. */
 const subtractFromRoutes = (
   reading: ScrapeReading,
   count: number,
   { path, status }: Pick<GeneratedRequest, 'path' | 'status'>,
   isHistogram: boolean,
-): { readonly rest: ScrapeReading; readonly remaining: number } => {
+): { readonly rest: ScrapeReading; readonly notFound: number } => {
   let rest = reading;
-  let remaining = count;
+  let notFound = count;
   for (const route of listRoutesForPath(reading, path)) {
     const requestsBefore = rest.requests;
-    if (isHistogram) rest = subtractFromHistogram(rest, remaining, route);
-    else rest = subtractFromCounters(rest, remaining, route, status);
-    remaining -= requestsBefore - rest.requests;
+    if (isHistogram) rest = subtractFromHistogram(rest, notFound, route);
+    else rest = subtractFromCounters(rest, notFound, route, status);
+    notFound -= requestsBefore - rest.requests;
   }
-  return { rest, remaining };
+  return { rest, notFound };
 };
 
 /**
@@ -154,17 +160,18 @@ const subtractGeneratedLoadFromScrape = (
   );
   let rest = reading;
   for (const [statusAndPath, sent] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
-    const { path = '', status = 0 } = sent[0] ?? {};
+    const [example] = sent;
+    if (example === undefined) continue;
     const key = `load|${version}|${reading.pod}|${statusAndPath}`;
     const subtractedUntil = memory.getTime(key) ?? 0;
     const since = Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS);
     const newRequests = sent.filter(({ at }) => at > since && at <= reading.to + CLOCK_SKEW_MS);
     const backlog = memory.getAmount(key) ?? 0;
-    const subtracted = subtractFromRoutes(rest, backlog + newRequests.length, { path, status }, isHistogram);
+    const subtracted = subtractFromRoutes(rest, backlog + newRequests.length, example, isHistogram);
     rest = subtracted.rest;
-    // Requests that were sent close to the scrape time may only appear in the next scrape.
-    const possiblyLate = sent.filter(({ at }) => Math.abs(at - reading.to) <= 2 * CLOCK_SKEW_MS).length;
-    const nextBacklog = Math.min(subtracted.remaining, possiblyLate);
+    // Only requests near the scrape are carried over. Any other that was not found would later take a user's place.
+    const possiblyLate = sent.filter(({ at }) => Math.abs(at - reading.to) <= NEAR_SCRAPE_MS).length;
+    const nextBacklog = Math.min(subtracted.notFound, possiblyLate);
     memory.remember(key, { at: newRequests.at(-1)?.at ?? subtractedUntil, amount: nextBacklog });
   }
   return rest;

@@ -16,8 +16,8 @@ type Point = readonly [at: Ms, value: number];
 /**
  * How far this job has read the counters. Other modules add their own keys to these:
  * - `ROLE|VERSION|SERIES`: the time of the series' last processed point, and the value up to which it has been counted.
- * - `low|ROLE|VERSION|SERIES`: since when the series has been below that value.
- * - `pod|VERSION|POD`: when the pod was first seen.
+ * - `low|ROLE|VERSION|SERIES`: since when the series has been below that value. The entry's own value is unused.
+ * - `pod|VERSION|POD`: when the pod was first seen. The entry's value is unused.
  */
 export type Cursors = Readonly<Record<string, Point>>;
 
@@ -58,24 +58,23 @@ export interface IncrementOptions {
  * - `pending`: the pod's status has not been read since.
  */
 export type CounterDecrease = 'reset-to-zero' | 'process-restart' | 'unexplained' | 'pending';
+/** Series without a pod are listed under ''. */
 export type CounterDecreasesByPod = ReadonlyMap<string, CounterDecrease>;
 
 /**
- * Extracts the increments of cumulative counters since the last poll. Unlike Prometheus's `rate`, this does not
- * extrapolate.
+ * Returns the increments of cumulative counters since the last poll, and the cursors for the next one. Unlike
+ * Prometheus's `rate`, this does not extrapolate. `sumOfFirstValues` holds this rollout's requests that no increment
+ * has, because they came before a new series' first point.
  *
- * A pod's first point is only a starting value, unless `firstValueSince` or `newPodsSince` marks the pod as new. A
- * series that appears on a known pod, such as the series for its first HTTP 500, is counted from zero.
- *
- * If a pod's counters decreased, `decreasesByPod` holds the cause. After a container restart they are counted from
- * zero, and while the cause is `pending` they are not read. Otherwise only values above their previous maximum count.
+ * If a pod's counters decreased, `decreasesByPod` holds the cause. After a `reset-to-zero` they are counted from zero.
+ * While the cause is `pending`, their points wait for a later poll. Otherwise only values above the cursor's count.
  */
 export const extractCounterIncrements = (
   cursors: Cursors,
   allSeries: readonly Series[],
   options: IncrementOptions,
 ): { readonly increments: readonly Increment[]; readonly sumOfFirstValues: number; readonly cursors: Cursors } => {
-  const { keyPrefix, podKeyPrefix, decreasesByPod, countFrom, scrapeMs } = options;
+  const { keyPrefix, decreasesByPod, scrapeMs } = options;
   const next: Record<string, Point> = { ...cursors, ...findNewPodsFirstSeen(cursors, allSeries, options) };
   const increments: Increment[] = [];
   let sumOfFirstValues = 0;
@@ -83,18 +82,12 @@ export const extractCounterIncrements = (
     const { id, pod } = series;
     const decrease = decreasesByPod.get(pod ?? '');
     if (decrease === 'pending') continue;
+    const selected = selectPointsToCount(series, next, options);
+    if (selected === null) continue;
+    const { start, points, skippedRequests } = selected;
+    sumOfFirstValues += skippedRequests;
+
     const key = `${keyPrefix}|${id}`;
-    const newPoints = listUnprocessedPoints(series.points, next[key], countFrom);
-    const [first] = newPoints;
-    if (first === undefined) continue;
-
-    const podFirstSeenAt = getTime(next, `${podKeyPrefix}|${pod ?? ''}`);
-    const knownStart = next[key] ?? inferZeroStart(series, first, podFirstSeenAt, options);
-    const [, firstValue] = first;
-    if (knownStart === null && isSeriesNewInRollout(series, first, options)) sumOfFirstValues += firstValue;
-    const start = knownStart ?? first;
-    const points = knownStart === null ? newPoints.slice(1) : newPoints;
-
     const lowKey = `low|${key}`;
     const progress =
       decrease === 'reset-to-zero'
@@ -106,6 +99,28 @@ export const extractCounterIncrements = (
     else next[lowKey] = [progress.lowSince, 0];
   }
   return { increments, sumOfFirstValues, cursors: next };
+};
+
+/**
+ * Returns a series' new points and the point to count them from, or null if it has none. That start is its cursor, or
+ * else an inferred zero. Without either, the first point is only a starting value. If the series began in this rollout,
+ * that value is returned as `skippedRequests`.
+ */
+const selectPointsToCount = (
+  series: Series,
+  cursors: Cursors,
+  options: IncrementOptions,
+): { readonly start: Point; readonly points: Series['points']; readonly skippedRequests: number } | null => {
+  const cursor = cursors[`${options.keyPrefix}|${series.id}`];
+  const points = listUnprocessedPoints(series.points, cursor, options.countFrom);
+  const [first] = points;
+  if (first === undefined) return null;
+  const podFirstSeenAt = getTime(cursors, `${options.podKeyPrefix}|${series.pod ?? ''}`);
+  const start = cursor ?? inferZeroStart(series, first, podFirstSeenAt, options);
+  if (start !== null) return { start, points, skippedRequests: 0 };
+  const [, firstValue] = first;
+  const skippedRequests = isSeriesNewInRollout(series, first, options) ? firstValue : 0;
+  return { start: first, points: points.slice(1), skippedRequests };
 };
 
 interface SeriesProgress {
@@ -136,7 +151,7 @@ const listLastingValues = (points: Series['points']): readonly number[] => {
 /**
  * Counts only those increases of a counter that no later point takes back. Two Prometheus replicas with different
  * clocks can make one counter appear to rise and fall. The same rise would otherwise be counted repeatedly. A counter
- * that stays low for longer than `MAX_LAG` is counted on from its low value.
+ * that stays low for longer than `MAX_LAG` is counted on from its low value. From 5, the values 9, 7, 12 give 2, 0, 5.
  */
 const countMonotonicIncreases = (
   start: Point,
@@ -152,6 +167,7 @@ const countMonotonicIncreases = (
   for (const [index, [at, value]] of points.entries()) {
     const lastingValue = lastingValues[index] ?? value;
     if (lastingValue >= countedValue) {
+      // Nothing was counted while the counter was low, so its recovery covers that whole time.
       increases.push({ from: lowSince ?? lastAt, to: at, amount: lastingValue - countedValue });
       countedValue = lastingValue;
     }
@@ -172,6 +188,7 @@ const countMonotonicIncreases = (
  */
 const countIncreasesAcrossReset = (start: Point, points: Series['points']): SeriesProgress => {
   const allPoints = [start, ...points];
+  // Another of the pod's series may have shown the reset. Without a drop, both indexes are -1 and match no point.
   const firstDrop = allPoints.findIndex(isBelowPreviousPoint);
   const lastDrop = allPoints.findLastIndex(isBelowPreviousPoint);
   const increases = [];
@@ -255,18 +272,24 @@ export const findCounterDrops = (
 const MIN_LOW_POINTS_FOR_RESTART = 3;
 
 /**
- * Returns the point at which a counter restarted, or null if the query result does not prove a restart. The result must
- * show the drop, stay low afterwards, and reach back to the last value that was already processed.
+ * Returns the first point after a counter's restart, or null if the query result does not prove a restart by itself.
+ * The result must show the drop and stay low afterwards. With a cursor at 510, the values 510, 4, 9, 15 give the 4.
+ *
+ * A result that begins above the cursor's value is not known to continue the counter that was read so far, and proves
+ * nothing. That errs towards waiting, because a counter that stays low is still resumed after `MAX_LAG`.
  */
 const findCounterRestartPoint = (points: Series['points'], cursor: Point | undefined): Point | null => {
   const dropIndex = points.findLastIndex(isBelowPreviousPoint);
-  if (dropIndex <= 0) return null;
   const values = points.map(([, value]) => value);
-  const valueBefore = values[dropIndex - 1] ?? 0;
-  const lowValues = values.slice(dropIndex);
-  const staysLow = lowValues.length >= MIN_LOW_POINTS_FOR_RESTART && lowValues.every((value) => value < valueBefore);
-  const reachesBackToCursor = cursor === undefined || (values[0] ?? 0) <= cursor[1];
-  return staysLow && reachesBackToCursor ? (points[dropIndex] ?? null) : null;
+  const [firstValue] = values;
+  const valueBeforeDrop = values[dropIndex - 1];
+  if (firstValue === undefined || valueBeforeDrop === undefined) return null;
+  const sinceDrop = values.slice(dropIndex);
+  const staysLow =
+    sinceDrop.length >= MIN_LOW_POINTS_FOR_RESTART && sinceDrop.every((value) => value < valueBeforeDrop);
+  const countedValue = cursor?.[1];
+  const beginsAtOrBelowCountedValue = countedValue === undefined || firstValue <= countedValue;
+  return staysLow && beginsAtOrBelowCountedValue ? (points[dropIndex] ?? null) : null;
 };
 
 /** For pods in which a process restarted, continues counting from each counter's first value after the restart. */
@@ -283,8 +306,9 @@ export const resumeRestartedCounters = (
     const restartPoint = findCounterRestartPoint(points, next[key]);
     if (restartPoint === null) continue;
     const [, restartValue] = restartPoint;
+    const countedValue = getValue(next, key);
     // Moving the cursor to a higher value would skip requests.
-    if (restartValue >= (getValue(next, key) ?? Number.POSITIVE_INFINITY)) continue;
+    if (countedValue !== undefined && restartValue >= countedValue) continue;
     next[key] = restartPoint;
     delete next[`low|${key}`];
   }
@@ -355,7 +379,7 @@ const inferZeroStart = (
     const startedAt = Math.max(firstValueSince, firstAt - scrapeMs);
     return [Math.min(firstAt, startedAt), 0];
   }
-  // A series that appears on a pod that was already being scraped began at zero.
+  // A series that appears on a pod that was already being scraped, such as that of its first HTTP 500, began at zero.
   if (podFirstSeenAt !== undefined && firstAt - podFirstSeenAt > MAX_FIRST_SCRAPE_INTERVALS_APART * scrapeMs)
     return [podFirstSeenAt, 0];
   return inferZeroStartOfNewPod(first, options);

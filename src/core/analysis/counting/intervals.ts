@@ -71,6 +71,7 @@ const listRequestAndFailureSeries = (sample: Sample, bound: number | null): read
   if (sample.kind === 'counters') return [...signSeries(all, 'requests'), ...signSeries(sample.failures, 'failures')];
   if (sample.kind !== 'buckets' || bound === null) return signSeries(all, 'requests');
   const fast = sample.buckets.filter((series) => series.bound === bound);
+  // A histogram that lacks this bound is left out, because all of its requests would look slow.
   const idsWithBound = new Set(fast.map(({ id }) => id));
   const requests = all.filter(({ id }) => idsWithBound.has(id));
   // The slow requests are all requests minus those in the bound's bucket.
@@ -107,7 +108,8 @@ const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): re
       if (increase >= 0 && Number.isFinite(increase)) {
         sumByScrape[index] = (sumByScrape[index] ?? 0) + sign * increase;
       } else {
-        // The counter may have decreased at any scrape after its previous point, up to and including this one.
+        // The counter may have decreased at any scrape after its previous point, up to and including this one. If both
+        // points belong to the same scrape, that scrape is discarded.
         const firstSuspectIndex = Math.min(previousIndex + 1, index);
         isDiscarded.fill(true, firstSuspectIndex, index + 1);
       }
@@ -119,7 +121,8 @@ const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): re
   for (const [index, to] of scrapeTimes.entries()) {
     const from = scrapeTimes[index - 1];
     if (from === undefined || isDiscarded[index]) continue;
-    const requests = Math.max(0, sums.requests[index] ?? 0);
+    const requests = sums.requests[index] ?? 0;
+    // Slow requests are a difference of two series, which is negative if the bucket rose by more than the total.
     const failures = Math.max(0, sums.failures[index] ?? 0);
     intervals.push({ pod, from, to, requests, failures });
   }

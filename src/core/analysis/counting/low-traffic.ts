@@ -27,10 +27,12 @@ const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, sha
     return history === null ? null : history.requestsPerSecond / 1000;
   }
   const stableRate = share.stable / shareMs.stable;
+  // A canary that has not been counted yet has 0 requests in 0ms, and gets the rate 0.
   const canaryRate = share.canary / Math.max(1, shareMs.canary);
   const stableShare = 1 - traffic.desired.canary / ALL_TRAFFIC;
-  // A hanging canary counts no requests, so the total is also extrapolated from stable's rate.
-  return Math.max(stableRate + canaryRate, stableShare > 0 ? stableRate / stableShare : 0);
+  // A hanging canary counts no requests, so the total is also extrapolated from stable's rate, if stable has a share.
+  const extrapolatedRate = stableShare > 0 ? stableRate / stableShare : 0;
+  return Math.max(stableRate + canaryRate, extrapolatedRate);
 };
 
 const MIN_STEP_REQUESTS_FOR_QUERY = 20;
@@ -48,9 +50,13 @@ export const getRequestMinimum = (
   return { minRequests: Math.min(analysis.minRequests, MIN_STEP_REQUESTS_FOR_QUERY), carriesRequestsOver: true };
 };
 
-/** True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. */
+/**
+ * True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. False if
+ * that cannot be estimated: while the rate is unknown, and at weight 0, where requests do not follow from the weight.
+ */
 export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean => {
   const { plan, record } = rollout;
+  // `rollout.step` advances before the next weight is set. Until then, the counts are still the previous step's.
   const lastStartedIndex = record.steps.length - 1;
   const step = plan.steps[Math.min(rollout.step, lastStartedIndex)];
   if (step === undefined || step.weight === 0 || !canCarryRequestsOver(plan, metric)) return false;
@@ -69,15 +75,19 @@ const canCarryRequestsOver = (plan: Plan, { name, versionUnderTest }: MetricStat
 const isCanaryTrafficUnpredictable = (plan: Plan, metric: MetricState): boolean =>
   hasStickySessions(plan.target) && canCarryRequestsOver(plan, metric);
 
-/** True if the canary may plausibly have had no request yet. Its series only appears with the first request. */
+/**
+ * True if the canary may plausibly have had no request yet. Its series only appears with the first request. In a quiet
+ * step, that holds until all steps together should have sent it `min-requests`. A `query` gets no lower limit here.
+ */
 export const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): boolean => {
   const { plan, record } = rollout;
   if (metric.total.canary.requests > 0) return false;
   // With `route: selector`, a separate check limits how long the canary may go without requests.
   if (plan.target.selectors !== undefined || isCanaryTrafficUnpredictable(plan, metric)) return true;
-  if (!isLowTrafficStep(rollout, metric)) return false;
+  const requestsPerMs = estimateTotalRequestRate(rollout, metric);
+  if (requestsPerMs === null || !isLowTrafficStep(rollout, metric)) return false;
   // A minute at 10% brings the canary as many requests as 6s of all traffic.
   const msAtFullTraffic = sumBy(record.steps, ({ weight, heldMs }) => (weight * heldMs) / ALL_TRAFFIC);
-  const expectedRequests = (estimateTotalRequestRate(rollout, metric) ?? 0) * msAtFullTraffic;
+  const expectedRequests = requestsPerMs * msAtFullTraffic;
   return expectedRequests < plan.analysis.minRequests;
 };
