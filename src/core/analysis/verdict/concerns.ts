@@ -33,7 +33,10 @@ const computeUpperBound = ({ requests, failures }: RequestCounts): number => {
   return Math.min(1, (failures + z ** 2 / 2 + spread) / (requests + z ** 2));
 };
 
-/** Returns a concern if the canary had too few requests to rule out an error rate far above stable's. */
+/**
+ * Returns a concern if the canary had too few requests to rule out an error rate far above stable's. It reads "The
+ * canary's 20 requests do not rule out an error rate of 12%. Lengthen `interval` or add `load` to detect more".
+ */
 const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | null => {
   const { canary, stable } = metric.total;
   const { requests } = canary;
@@ -44,9 +47,10 @@ const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | nul
   if (upperBound - computeFailureRatio(hasOnlyThresholds ? canary : stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
   const isPartial = selectsSomeRoutes(plan.metrics.find(({ name }) => name === metric.name));
   const scope = isPartial ? ` in "${metric.name}"` : '';
+  const loadAdvice = isWorker(plan) || plan.load !== undefined ? '' : ' or add `load`';
   return {
     kind: 'weak-evidence',
-    text: `The canary's ${formatCount(requests)} ${getWorkNoun(plan)}${scope} do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}${formatProbeCondition(metric)}. Lengthen \`interval\`${isWorker(plan) || plan.load !== undefined ? '' : ' or add `load`'} to detect more`,
+    text: `The canary's ${formatCount(requests)} ${getWorkNoun(plan)}${scope} do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}${formatProbeCondition(metric)}. Lengthen \`interval\`${loadAdvice} to detect more`,
   };
 };
 

@@ -18,6 +18,7 @@ const SLOW_SHARE_LIMIT = { times: 1.5, plus: 0.05 } as const;
 const doesOnlyStableFailOften = ({ plan, analysis }: Rollout): boolean =>
   analysis.metrics.some(({ name, total: { canary, stable } }) => {
     const spec = plan.metrics.find((each) => each.name === name);
+    // `overload` is the preset's check against stable's history. Without a history, stable is taken never to fail.
     if (spec?.kind !== 'counted' || !isPresetCheckEnabled(spec.signals, 'overload')) return false;
     const [usualRatio = 0] = spec.signals.baselineFailureRatios;
     const { dispersion } = getMetricCalibration(plan.analysis, name);
@@ -38,6 +39,7 @@ const isSlowerThanHistory = ({ plan }: Rollout, spec: PlannedCounter, { streams 
 /** True if comparing this metric with stable would mislead, and stable's history does not show a slow canary. */
 export const hasFailingReference = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean =>
   spec.kind === 'latency' &&
+  // Such a metric is ignored, but a query's thresholds must still be checked.
   spec.judge === 'comparison' &&
   metric.versionUnderTest === 'canary' &&
   doesOnlyStableFailOften(rollout) &&

@@ -54,30 +54,39 @@ const hasAllTraffic = ({ stage, traffic }: Rollout): boolean =>
 const findLastStepTraffic = (rollout: Rollout, metric: MetricState): StepTraffic | undefined =>
   hasAllTraffic(rollout) && areCountsComplete(metric) ? metric.traffic?.countsByStep.at(-1) : undefined;
 
+/** Returns the responses that the canary would have had in a step at weight 100%. 40 responses at 50% give 80. */
+const scaleToFullWeight = ({ plan }: Rollout, { step, canary, stable }: StepTraffic): number => {
+  // With `sticky`, the canary's share can differ from its weight, and it gets every client at 100%. `hasStickySessions`
+  // would include a route's own cookie, which keeps stable's clients on stable even then.
+  if (plan.target.sticky !== undefined) return canary + stable;
+  // Stable's count is not added, because it may include requests that never reach the canary.
+  const weight = plan.steps[step]?.weight;
+  return weight === undefined ? canary : canary / (weight / ALL_TRAFFIC);
+};
+
 /**
  * Returns the canary's responses in its scrapes that end after `since`, when full load began, and those that the last
  * step predicts. A scrape can span that moment, so the prediction has one part before it and one after it.
  */
 const predictResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic, since: Ms) => {
-  const weight = (rollout.plan.steps[lastStep.step]?.weight ?? ALL_TRAFFIC) / ALL_TRAFFIC;
   const scrapes = metric.recentScrapes?.readings.canary ?? [];
   // Each scrape is of one target, which has an equal part of the canary's rate. Pods without a scrape have theirs too.
   const targets = new Set(scrapes.map(({ pod }) => pod)).size / computeScrapedPodShare(rollout, metric, 'canary');
-  // With `sticky`, the canary's share in the last step can differ from its weight, and it gets every client now.
-  const responsesAtFullWeight =
-    rollout.plan.target.sticky === undefined ? lastStep.canary / weight : lastStep.canary + lastStep.stable;
+  const lastStepRatePerTarget = lastStep.canary / lastStep.ms / targets;
+  const fullLoadRatePerTarget = scaleToFullWeight(rollout, lastStep) / lastStep.ms / targets;
   let [responses, expectedInLastStep, expectedAtFullLoad] = [0, 0, 0];
   for (const { from, to, requests } of scrapes.filter((scrape) => scrape.to > since)) {
     responses += requests;
-    expectedInLastStep += (lastStep.canary / lastStep.ms / targets) * Math.max(0, since - from);
-    expectedAtFullLoad += (responsesAtFullWeight / lastStep.ms / targets) * (to - Math.max(since, from));
+    expectedInLastStep += lastStepRatePerTarget * Math.max(0, since - from);
+    expectedAtFullLoad += fullLoadRatePerTarget * (to - Math.max(since, from));
   }
   return { responses, expectedInLastStep, expectedAtFullLoad };
 };
 
 /**
- * Compares the canary's responses in its scrapes since the start of full load with what the last step predicts. The
- * result only decides how long the stage waits. It is `unclear` until a large loss is ruled out.
+ * Compares the canary's responses since the start of full load with what the last step predicts. The result only
+ * decides how long the stage waits. It is `missing` if they clearly fall short, `as-expected` once a large loss is
+ * ruled out or if there is no step to compare with, and `unclear` in between.
  */
 export const assessFullLoad = (
   rollout: Rollout,
@@ -94,13 +103,16 @@ export const assessFullLoad = (
 };
 
 /**
- * Returns the rate that full load must match, as responses in a number of milliseconds. It is the last step's, or a
- * later recheck's if traffic has fallen. A selector switch has no such step, and stable's history takes its place.
+ * Returns the rate that full load must match, as responses in a number of milliseconds, or null. It is the last step's,
+ * or a later recheck's. A selector switch has no such step, and stable's history takes its place.
  */
 const findExpectedResponses = (rollout: Rollout, metric: MetricState): EventRate | null => {
   const { plan, record } = rollout;
+  // In this recheck the total stayed low without the canary, so traffic has fallen. Its `baseline` has the new rate.
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
-  if (recheck?.baseline != null && recheck.startedAt >= (record.steps.at(-1)?.endedAt ?? 0))
+  // While a step at 100% is still running, a recheck from any time counts.
+  const stepsEndedAt = record.steps.at(-1)?.endedAt ?? 0;
+  if (recheck?.baseline != null && recheck.startedAt >= stepsEndedAt)
     return { events: countAllRequests(recheck.baseline.counts), exposure: recheck.baseline.ms };
   const lastStep = findLastStepTraffic(rollout, metric);
   if (lastStep !== undefined) return { events: lastStep.canary + lastStep.stable, exposure: lastStep.ms };
@@ -108,7 +120,7 @@ const findExpectedResponses = (rollout: Rollout, metric: MetricState): EventRate
   return history && { events: history.requests, exposure: history.durationMs };
 };
 
-/** Returns how many scrape targets count the canary's requests: its ready pods, or else the router's. */
+/** Returns how many scrape targets count the canary's requests: its ready pods or the router's, and at least 1. */
 const countCanaryTargets = (rollout: Rollout, metric: MetricState): number => {
   const seriesNamePods = listFirstPodScrapeTimes(rollout, metric, 'canary').length > 0;
   return (seriesNamePods ? rollout.observation?.canary?.ready : listLastCanaryScrapes(rollout, metric).size) || 1;
@@ -130,7 +142,7 @@ const wasWholeCanaryScrapedSince = (rollout: Rollout, metric: MetricState, since
 /** The canary is not promoted while the scrapes of this share of its pods fail. */
 const MAX_UNSCRAPED_POD_SHARE = 0.1;
 
-/** Holds, and then fails, a canary whose scrapes fail. A pod that hangs may stop serving its metrics too. */
+/** Holds a canary with overdue scrapes, and fails it only if that lasts. A pod that hangs may serve no metrics. */
 const checkCanaryIsScraped: Check = (rollout, spec, metric) => {
   const minPods = Math.max(1, MAX_UNSCRAPED_POD_SHARE * (rollout.observation?.canary?.ready ?? 0));
   const overdueMs = MAX_SCRAPE_INTERVALS_APART * rollout.plan.timings.counterIntervalMs;
@@ -142,35 +154,48 @@ const checkCanaryIsScraped: Check = (rollout, spec, metric) => {
   return hasReachedMaxHold(rollout) ? null : buildVerdict('held', explanation);
 };
 
-/** Traffic drifts further during a long step at 100%, so after `scrapes` only a fall by `factor` is suspect. */
-const LATE_LOSS = { scrapes: 3, minScrapeMs: 15_000, factor: 4 } as const;
+/** A step at 100% counts as long after this many scrapes, each of at least `minScrapeMs`. */
+const LONG_STEP = { scrapes: 3, minScrapeMs: 15_000 } as const;
+/** Where the total is a poor guide, only a fall by this factor is suspect. That errs towards missing a hang. */
+const LOOSE_DRIFT_FACTOR = 4;
 
 /** Returns the factor by which the service's rate of responses may fall at full load without being suspect. */
 const getMaxDriftFactor = (rollout: Rollout, metric: MetricState, verifiedAt: Ms): number => {
   const { plan, stage } = rollout;
-  const lateAfterMs = LATE_LOSS.scrapes * Math.max(LATE_LOSS.minScrapeMs, plan.timings.counterIntervalMs);
-  const isLate = hasStageFlag(stage, 'holdsStep') && getNewestScrapeTime(metric) - verifiedAt > lateAfterMs;
-  // Open connections stay on stable after a selector switch. If it is no longer scraped, their requests are missing too.
+  // Traffic drifts further during a long step at 100%.
+  const longStepMs = LONG_STEP.scrapes * Math.max(LONG_STEP.minScrapeMs, plan.timings.counterIntervalMs);
+  const isLongStep = hasStageFlag(stage, 'holdsStep') && getNewestScrapeTime(metric) - verifiedAt > longStepMs;
+  // Open connections stay on stable after a selector switch. If it is no longer scraped, the total lacks them.
   const isStableUnseen =
     plan.target.selectors !== undefined && !metric.recentScrapes?.readings.stable.some(({ to }) => to > verifiedAt);
-  return isLate || isStableUnseen ? LATE_LOSS.factor : getLossLimits(rollout).maxDriftFactor;
+  return isLongStep || isStableUnseen ? LOOSE_DRIFT_FACTOR : getLossLimits(rollout).maxDriftFactor;
 };
 
-/** Asks for a recheck if the service's whole scrapes at full load have far fewer responses than it had before. */
-export const askShareAtFullLoad: Check = (rollout, spec, metric) => {
-  const { plan, stage } = rollout;
-  const { verifiedAt } = stage;
-  if (!hasAllTraffic(rollout) || verifiedAt === null || !isDetectingHangs(spec)) return null;
-  const before = findExpectedResponses(rollout, metric);
-  if (!before?.events || !canRecheckMetric(rollout, spec, 'unanswered')) return null;
-  if (lacksCanaryScrapes(rollout, metric)) return checkCanaryIsScraped(rollout, spec, metric);
+/** Asks for a recheck if the service's whole scrapes since `verifiedAt` have far fewer responses than `before`. */
+const askServiceTotal = (rollout: Rollout, metric: MetricState, before: EventRate, verifiedAt: Ms) => {
   if (!wasWholeCanaryScrapedSince(rollout, metric, verifiedAt)) return null;
-
-  const observedMs = computeObservedMs(metric, verifiedAt, plan.timings.counterIntervalMs);
+  const { analysis, timings } = rollout.plan;
+  const observedMs = computeObservedMs(metric, verifiedAt, timings.counterIntervalMs);
   return answerServiceTotal({
     before,
     now: { events: computeServiceRequestRate(metric, verifiedAt) * observedMs, exposure: observedMs },
     maxDriftFactor: getMaxDriftFactor(rollout, metric, verifiedAt),
-    dispersion: getMetricCalibration(plan.analysis, metric.name).traffic?.dispersion ?? 1,
+    // Unless the history has measured its bursts, traffic is taken to vary as a Poisson count does.
+    dispersion: getMetricCalibration(analysis, metric.name).traffic?.dispersion ?? 1,
   });
+};
+
+/**
+ * Asks whether a canary with all traffic still responds. A fall of the service's total asks for a recheck. While failed
+ * scrapes make that total unknown, they hold or fail the canary in its place.
+ */
+export const askShareAtFullLoad: Check = (rollout, spec, metric) => {
+  const { verifiedAt } = rollout.stage;
+  if (!hasAllTraffic(rollout) || verifiedAt === null || !isDetectingHangs(spec)) return null;
+  // The test needs an earlier total, and a recheck to tell a hang from a dip in traffic. Failed scrapes are judged only
+  // where they keep this test from running.
+  const before = findExpectedResponses(rollout, metric);
+  if (!before?.events || !canRecheckMetric(rollout, spec, 'unanswered')) return null;
+  if (lacksCanaryScrapes(rollout, metric)) return checkCanaryIsScraped(rollout, spec, metric);
+  return askServiceTotal(rollout, metric, before, verifiedAt);
 };

@@ -31,6 +31,7 @@ const listSignalEvidence = (rollout: Rollout, spec: PlannedCounter, metric: Metr
 };
 
 export const buildMetricInput = (rollout: Rollout, spec: PlannedCounter, state: MetricState): MetricInput => {
+  // A route is repaired if only stable fails its requests. A failure is often faster, so latency must allow for that.
   const repairedShares = spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map();
   return {
     spec,

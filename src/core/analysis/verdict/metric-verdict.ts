@@ -81,8 +81,10 @@ const buildAnalysisContext = (rollout: Rollout): AnalysisContext => {
     stepCount: countAnalysedSteps(rollout, versionUnderTest),
     step: getEvidenceStepIndex(rollout, versionUnderTest),
     hasReachedMaxHold: hasReachedMaxHold(rollout),
+    // Full load counts as one more step after the last.
     fullLoadStep: plan.steps.length,
     isLastStep: step === plan.steps.length - 1,
+    // A pod counts once it is both ready and in the metrics. Before the pods have been read, one is assumed.
     canaryPods: Math.min(observation?.canary?.ready ?? 1, podsInMetrics),
   };
 };
@@ -97,7 +99,10 @@ const compareWithStable = (rollout: Rollout, context: AnalysisContext) => {
   return new Map(analyseMetrics(inputs, context).map((verdict, index) => [inputs[index]?.spec, verdict]));
 };
 
-/** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
+/**
+ * Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. In a
+ * recheck the canary has no traffic, so they stand. A `match` step and a baseline step have verdicts of their own.
+ */
 export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { metrics } = rollout.analysis;
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
@@ -107,7 +112,8 @@ export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => 
   const context = buildAnalysisContext(rollout);
   const comparisonsBySpec = compareWithStable(rollout, context);
   return metrics.map((metric) => {
-    if (!isMetricInUse(rollout, metric.name))
+    const hasSharedCounters = !isMetricInUse(rollout, metric.name);
+    if (hasSharedCounters)
       return { ...metric, verdict: judgeUnusableMetric(rollout, findSpec(rollout, metric), metric) };
     const spec = findAnalysableSpec(rollout, metric);
     if (spec === undefined) return metric;

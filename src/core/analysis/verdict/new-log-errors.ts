@@ -21,13 +21,15 @@ const findCountedFailures = (rollout: Rollout): RequestCounts | undefined => {
 /** Returns why the canary fails if it logs new errors that its metrics do not explain. Otherwise returns null. */
 export const findUncountedFailures = (rollout: Rollout): string | null => {
   const { plan, analysis } = rollout;
+  // The counts are missing until the logs have been read, and if they cannot be read.
   const errors = analysis.newLogErrors?.counts;
   const isDryRun = plan.analysis.mode === 'dry-run' || plan.analysis.logs?.dryRun === true;
+  // Without an error metric, no counted failure explains an error in the logs.
   const counted = findCountedFailures(rollout);
   if (errors == null || isDryRun || !hasUncountedLogErrors(errors, counted?.failures ?? 0)) return null;
-  const metrics =
+  const metricsOutcome =
     counted === undefined
       ? 'passed'
       : `counted ${formatCount(counted.failures)} failures in ${formatCount(counted.requests)} ${getWorkNoun(plan)}`;
-  return `In the last step, the canary logged at least ${formatCount(errors.canary)} errors that stable does not log, while its metrics ${metrics}. If they are harmless, add \`{ preset: logs, dry-run: true }\` to \`metrics\``;
+  return `In the last step, the canary logged at least ${formatCount(errors.canary)} errors that stable does not log, while its metrics ${metricsOutcome}. If they are harmless, add \`{ preset: logs, dry-run: true }\` to \`metrics\``;
 };

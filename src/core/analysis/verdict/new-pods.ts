@@ -34,6 +34,7 @@ export const measureSlowdownOfUpdatedStable = (metric: MetricState): number => {
 /** Lists the pods' periods since the weight returned after a recheck, in which a dismissed finding must show again. */
 const listPeriodsSinceRecheck = ({ analysis }: Rollout, metric: MetricState): readonly PodPeriod[] => {
   const recheck = analysis.rechecks?.findLast(({ outcome, control }) => outcome !== null && control === undefined);
+  // Without a recheck all periods count, and until the weight has returned none does.
   const since = recheck === undefined ? 0 : (recheck.restoredAt ?? Infinity);
   return listPodHistories(metric).flatMap((periods) => periods.filter(({ from }) => from >= since));
 };
@@ -52,7 +53,8 @@ const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Co
   const warmUp = getKnownWarmUp(rollout);
   const allowedExtraPerRequest = sumBy(periods, (period) => computeLatencyAllowance(warmUp, period)) / requests;
   const allowedLevel = 1 + allowedExtraPerRequest;
-  // A warm-up is measured on few requests too, which adds to the error. A control without one adds none.
+  // A warm-up is measured on the control's few requests, which adds to the error. Infinity adds none, and 0 makes any
+  // slowdown insignificant.
   const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (control.measured?.requests ?? 0);
   const factorBeyondChance = computeSignificantFactor(requests, warmUpRequests);
   const factorHalfwayToFirstPods = Math.sqrt(control.canary.level / allowedLevel);
@@ -76,6 +78,7 @@ const assessUpdatedStable = ({ stage }: Rollout, metric: MetricState): NewPodAss
 /** Without a control yet, pods that `mayWarmUp` only hold the weight, and those that `areSlow` start a control. */
 const assessCanaryPods = (rollout: Rollout, spec: PlannedLatency, metric: MetricState): NewPodAssessment => {
   const pods = measureNewPods(metric);
+  // Age is no excuse once no pod is new, or if pods that used to be fast have become slow.
   if (pods === null || haveFastPodsSlowedDown(metric)) return NO_EXCUSE;
   // A pod that has warmed up speaks for those that follow it, whose own trend a router's counts would hide.
   if (hasPodWarmedUp(metric)) return { mayWarmUp: true, areSlow: false };

@@ -41,8 +41,9 @@ export const isOutcounted = ({ plan, analysis }: Rollout, spec: PlannedCounter, 
 const SHARED_COUNTERS = 'several worker processes share its counters';
 
 /**
- * Returns the verdict on counters that workers share. Another source decides in their place. Without one, they can
- * still stop a canary that obviously fails, because each failure that they show did happen.
+ * Returns the verdict on counters that workers share. They are ignored if another source decides in their place.
+ * Without one, they fail a canary that obviously fails, because each failure that they show did happen. They also fail
+ * it if stable's counters are affected too, because the service then has no usable source.
  */
 export const judgeSharedCounters = (rollout: Rollout, metric: MetricState): MetricVerdict => {
   const { metrics } = rollout.plan;
@@ -86,9 +87,11 @@ export const askWhetherFallingCountersShowUsers: Check = (rollout, spec, metric)
   // These points are only kept once a counter has fallen without a restart.
   const hasCounterFallen = metric.busiestPoints !== undefined;
   if (!isAskedFor || !progress.isLastStep || !hasCounterFallen) return null;
+  // Only a metric that counts responses by step has `traffic`.
   const doesCompleteSourceShowUsers = rollout.analysis.metrics.some(
     (other) => areCountsComplete(other) && other.traffic !== undefined && countCanarySuccesses(other) > 0,
   );
+  // Once the counters are known to be shared, their counts by step are unusable.
   const doesStepShowUsers =
     isMetricInUse(rollout, spec.name) && metric.traffic?.countsByStep.some((step) => !mayBeOnlyProbes(step));
   if (doesCompleteSourceShowUsers || doesStepShowUsers || hasCounterOutgrownProbes(rollout, metric)) return null;

@@ -12,7 +12,10 @@ import type { AnalysisContext } from '../questions/scored-metric.ts';
 import { checkThresholds, formatFailedMeasurements, hasNonZeroWeight } from '../thresholds/threshold.ts';
 import { buildMetricInput } from './metric-input.ts';
 
-/** Returns null once the query has a value and enough requests: in this step, or with little traffic in all steps. */
+/**
+ * Returns `pending` until the query has a value and enough requests, and then null. With little traffic, only the last
+ * step waits, for the requests of all steps together, and a step without any request is `ignored`.
+ */
 const checkEnoughRequests = (rollout: Rollout, metric: MetricState, isLastStep: boolean): MetricVerdict | null => {
   const { versionUnderTest: subject, step, streams, lastValues } = metric;
   const [name, requests] = [formatVersionName(subject), step[subject].requests];
@@ -21,6 +24,7 @@ const checkEnoughRequests = (rollout: Rollout, metric: MetricState, isLastStep: 
   const isLowTraffic = isLowTrafficStep(rollout, metric);
   const { minRequests } = getRequestMinimum(rollout.plan, metric.name);
   if (!isLowTraffic && requests < minRequests) return waitFor(minRequests, requests, 'this step');
+  // Every stream counts the same requests, and a metric without a stream has counted none.
   const total = streams[0]?.total[subject].requests ?? 0;
   if (isLowTraffic && isLastStep && total < MIN_REQUESTS_FOR_QUERY)
     return waitFor(MIN_REQUESTS_FOR_QUERY, total, 'a release');
@@ -38,7 +42,8 @@ const checkGate = (rollout: Rollout, gate: RecognisedGate, metric: MetricState, 
   if (shortage !== null) return shortage;
   const { canary, stable } = metric.lastValues;
   const needsStable = metric.versionUnderTest === 'canary' && hasNonZeroWeight(rollout, 'stable');
-  if (needsStable && checkThresholds(gate, canary ?? 0, stable).kind === 'unknown')
+  // A threshold that is relative to stable is `unknown` without a usable value of stable.
+  if (needsStable && canary !== null && checkThresholds(gate, canary, stable).kind === 'unknown')
     return buildVerdict('pending', 'stable has no value to compare with');
   return buildVerdict('pass', `within its thresholds${formatFailedMeasurements(gate, metric)}`);
 };
@@ -53,8 +58,9 @@ export const analyseRecognisedQuery = (
 ): MetricVerdict => {
   const verdict = checkGate(rollout, gate, metric, context.isLastStep);
   if (verdict.kind === 'failed' || spec.judge === 'thresholds') return verdict;
-  const [comparison = verdict] = analyseMetrics([buildMetricInput(rollout, spec, metric)], context);
+  const [comparison] = analyseMetrics([buildMetricInput(rollout, spec, metric)], context);
   // The comparison must not need more requests than the query that it stands in for.
-  if (comparison.kind === 'pending' || comparison.kind === 'ignored') return verdict;
+  if (comparison === undefined || comparison.kind === 'pending' || comparison.kind === 'ignored') return verdict;
+  // The thresholds ignore a step without requests, but the comparison also has those of earlier steps.
   return verdict.kind === 'ignored' ? comparison : pickWorseVerdict(comparison, verdict);
 };

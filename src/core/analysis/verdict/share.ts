@@ -126,9 +126,11 @@ const askShortfall = ({ rollout, spec, metric, progress, split }: ShareSource): 
     withoutCanary: findRateWithoutCanary(rollout, metric.name),
     weight,
     msAtWeight: findCurrentWindow(rollout, metric)?.ms ?? 0,
+    // Whole scrapes can clear a canary whose router was late. Only a split by request follows its weight so closely.
     wholeScrapes: split === 'requests' ? countWholeScrapes(metric, weight) : null,
     scrapeMs: plan.timings.counterIntervalMs,
     mistakenForProbes: countUsersMistakenForProbes(rollout, spec),
+    // A control is run to measure the routed share, so none is needed once that is known.
     canRunControl: routedShare === undefined && canRunControl(rollout, spec, 'missing-responses'),
   };
   const answer = answerShortfall(counts, progress);
@@ -137,9 +139,8 @@ const askShortfall = ({ rollout, spec, metric, progress, split }: ShareSource): 
 };
 
 /**
- * True if this source may not fail the canary for being idle. A good canary may get no work, because clients keep their
- * connections or bypass the route. `on-no-data: ignore` on the team's own counter accepts that without a router. An
- * added source needs a fall of the service's total too.
+ * True if this source may not fail the canary for being idle. A good canary may never get work, because clients keep
+ * their connections or bypass the route. `hasAnswered` is true if the canary had work before it became idle.
  */
 const isSilentPeriodAccepted = (
   { rollout, spec }: ShareSource,
@@ -148,7 +149,8 @@ const isSilentPeriodAccepted = (
   const isSplitByPods = rollout.plan.capabilities.splitUnit === 'pods';
   // Without a router, a connection may also come to the canary and leave it again.
   if (spec.origin === 'added') return !hasAnswered || isSplitByPods;
-  return !hasAnswered && isSplitByPods && !isFromPreset(spec) && spec.onNoData === 'ignore';
+  const hasTeamOptedOut = !isFromPreset(spec) && spec.onNoData === 'ignore';
+  return !hasAnswered && isSplitByPods && hasTeamOptedOut;
 };
 
 /**
@@ -160,11 +162,13 @@ const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
 /** Returns after how long an idle canary is suspect, which is two scrapes, and after how long it fails. */
 const getIdleLimits = ({ rollout: { plan }, spec, metric, split }: ShareSource): IdleLimits => {
   const { noDataTimeoutMs, counterIntervalMs } = plan.timings;
-  const suspectMs = 2 * (spec.provider?.bucketMs ?? counterIntervalMs);
+  const scrapeMs = spec.provider?.bucketMs ?? counterIntervalMs;
+  const suspectMs = 2 * scrapeMs;
   // One job may take long, and stable does the others meanwhile.
   if (split === 'queue') return { suspectMs, maxMs: Math.max(suspectMs, noDataTimeoutMs) };
-  const intervalMs = plan.steps[metric.traffic?.countsByStep.at(-1)?.step ?? 0]?.intervalMs ?? 0;
-  const maxMs = Math.min(MIN_IDLE_SHARE_OF_INTERVAL * intervalMs, noDataTimeoutMs);
+  const lastCountedStep = plan.steps[metric.traffic?.countsByStep.at(-1)?.step ?? 0];
+  const maxMs = Math.min(MIN_IDLE_SHARE_OF_INTERVAL * (lastCountedStep?.intervalMs ?? 0), noDataTimeoutMs);
+  // In a short step, only a count of incoming requests may fail the canary in less than two scrapes.
   return { suspectMs, maxMs: spec.work === 'requests' ? maxMs : Math.max(suspectMs, maxMs) };
 };
 
@@ -183,28 +187,39 @@ const shouldHaveStickyClients = ({ plan, record: { steps } }: Rollout): boolean 
   return (steps.at(-1)?.weight ?? 0) >= MIN_STICKY_HOLD_WEIGHT && !awaitsSplit;
 };
 
-/** An added source cannot fail an idle canary by itself, but it can ask for a recheck. */
+/** An added source cannot tell a canary that hangs from one that gets no connections, so it asks for a recheck. */
 const askWhetherIdleCanaryHangs = (source: ShareSource, idle: SilentPeriod): MetricVerdict | null => {
   const { rollout, spec, metric, split } = source;
   if (spec.origin !== 'added' || split !== 'connections' || idle.ms < getIdleLimits(source).maxMs) return null;
-  const isExplained = findExplainingRecheck(rollout, metric.name, 'unanswered') !== undefined;
-  if (isExplained || !canRecheckMetric(rollout, spec, 'unanswered')) return null;
+  const hasRecheckRuledOutHang = findExplainingRecheck(rollout, metric.name, 'unanswered') !== undefined;
+  if (hasRecheckRuledOutHang || !canRecheckMetric(rollout, spec, 'unanswered')) return null;
   return doubtIdleConnections(idle, attachStepWeights(metric.traffic, rollout.plan));
 };
 
-/** Asks whether the canary has done no work for too long. Sticky clients get more time to reach it. */
-const askSilence = (source: ShareSource): MetricVerdict | null => {
-  const { rollout, spec, metric, progress, split } = source;
-  if (metric.traffic === undefined) return null;
+/** Returns the time in which the canary has done no work, or null if chance or subtracted probes may explain it. */
+const findIdlePeriod = ({ rollout, spec, metric: { traffic } }: ShareSource): SilentPeriod | null => {
+  if (traffic === undefined) return null;
+  // Startup probes end before a pod gets traffic.
   const probesPerMs = sumBy(spec.signals?.probes ?? [], (probe) => (probe.isStartup ? 0 : 1 / probe.intervalMs));
-  const idle = findSilentPeriod(attachStepWeights(metric.traffic, rollout.plan), metric.traffic.silence, probesPerMs);
+  return findSilentPeriod(attachStepWeights(traffic, rollout.plan), traffic.silence, probesPerMs);
+};
+
+/** Lets an idle canary rise to a weight that should bring it sticky clients. There it is held, and then fails. */
+const askWhetherStickyClientsArrive = (source: ShareSource, idle: SilentPeriod): MetricVerdict | null => {
+  const { rollout, metric } = source;
+  if (idle.ms < getIdleLimits(source).maxMs || !shouldHaveStickyClients(rollout)) return null;
+  const msAtWeight = findCurrentWindow(rollout, metric)?.ms ?? 0;
+  return answerIdleSessions(idle, msAtWeight, rollout.plan.timings.noDataTimeoutMs);
+};
+
+/** Holds, and then fails, a canary that does no work. A source that must accept this can at most ask for a recheck. */
+const askSilence = (source: ShareSource): MetricVerdict | null => {
+  const { progress, split } = source;
+  const idle = findIdlePeriod(source);
   if (idle === null) return null;
   if (isSilentPeriodAccepted(source, idle)) return askWhetherIdleCanaryHangs(source, idle);
-
-  const limits = getIdleLimits(source);
-  if (split !== 'sessions') return answerSilentPeriod(split, idle, limits, progress);
-  if (idle.ms < limits.maxMs || !shouldHaveStickyClients(rollout)) return null;
-  return answerIdleSessions(idle, findCurrentWindow(rollout, metric)?.ms ?? 0, rollout.plan.timings.noDataTimeoutMs);
+  if (split === 'sessions') return askWhetherStickyClientsArrive(source, idle);
+  return answerSilentPeriod(split, idle, getIdleLimits(source), progress);
 };
 
 /** Asks whether all that the canary counts is health probes. That shows only if its users must rise with the weight. */
@@ -215,10 +230,11 @@ const askOnlyProbes = ({ rollout, spec, metric, progress, split }: ShareSource):
   const followsWeight = split === 'requests' && plan.target.routeAffinity === undefined && hasOnlyUsers;
   if (!followsWeight || spec.onNoData === 'ignore') return null;
   const windows = attachStepWeights(metric.traffic, plan);
-  if ((windows.at(-1)?.ms ?? 0) < 2 * plan.timings.counterIntervalMs) return null;
-  // In the last step, a small count fails by itself. A good version may do much less of any other work than requests.
-  const isLastStep = progress.isLastStep && spec.work === 'requests';
-  return answerOnlyProbes(windows, { ...progress, isLastStep });
+  const hasTwoScrapesAtWeight = (windows.at(-1)?.ms ?? 0) >= 2 * plan.timings.counterIntervalMs;
+  if (!hasTwoScrapesAtWeight) return null;
+  // In the last step, a small count fails by itself. A good version may do much less of any other work than requests,
+  // so for such work no step counts as the last.
+  return answerOnlyProbes(windows, { ...progress, isLastStep: progress.isLastStep && spec.work === 'requests' });
 };
 
 /** A pod with fewer recent scrapes than this may be in the middle of one long job. */
@@ -248,13 +264,15 @@ const askJobs = (source: ShareSource): MetricVerdict | null => {
   if (spec.work !== 'jobs' || window === undefined) return null;
   const hasWorked = countExpectedRequests(metric.traffic, rollout.plan).answered >= MIN_EXPECTED_REQUESTS;
   if (isSilentPeriodAccepted(source, { hasAnswered: hasWorked })) return null;
+  // The test for stopped pods needs each pod's recent scrapes, and is not run on a provider's time buckets.
+  const hasScrapes = spec.provider === undefined;
   return pickWorstAnswer(
     answerShareOfJobs(window, progress),
-    spec.provider === undefined ? answerStoppedPods(listRecentPodWork(rollout, metric), progress) : null,
+    hasScrapes ? answerStoppedPods(listRecentPodWork(rollout, metric), progress) : null,
   );
 };
 
-/** True if the requests that the canary lacks are more likely missing from the service's total than served by stable. */
+/** True if the requests that the canary lacks are likelier missing from the service's total than served by stable. */
 export const seemsTotalLower = (rollout: Rollout, { name, traffic }: MetricState): boolean => {
   const windows = attachStepWeights(traffic, rollout.plan, findControlRoutedShare(rollout));
   const totals = windows.map((window) => toServiceTotal(window));

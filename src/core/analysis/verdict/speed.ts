@@ -26,11 +26,15 @@ const checkMissedWarmUp: Check = (rollout, spec, metric) => {
   );
 };
 
-/** Keeps a canary that is still slow from leaving its last step. The failure starts a control where one is possible. */
+/**
+ * Holds a canary that is still slow in its last step while it may get faster or new scrapes are due, and then fails it.
+ * The failure starts a control where one is possible, and asks for a recheck if a client or incident may be the cause.
+ */
 const checkSlowdownHasEnded: Check = (rollout, spec, metric) => {
   const doubt = findSlowdownDoubt(rollout, spec, metric);
   if (doubt === null) return null;
   const assessment = assessSymptom(rollout, metric, { signal: 'slowness', countKind: LATENCY_SUM_KEY, route: null });
+  // Slowness does not count if it continued in a recheck, or if it hardly shows in the service's total.
   if (assessment.kind === 'explained' || assessment.kind === 'too-small') return null;
 
   const finding = `the canary still has ${doubt.factor.toFixed(1)}x stable's latency in the last step`;

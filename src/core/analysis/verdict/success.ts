@@ -60,7 +60,9 @@ const askAgainstHistory: Check = (rollout, spec, metric) => {
   const { plan, record, phase } = rollout;
   if (spec.kind !== 'counted' || spec.judge !== 'comparison' || !canRecheckMetric(rollout, spec)) return null;
   // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
-  if (hasStickySessions(plan.target) || findExplainingRecheck(rollout, spec.name, 'errors')) return null;
+  if (hasStickySessions(plan.target)) return null;
+  // Errors that continued in a recheck show that the history no longer describes the service.
+  if (findExplainingRecheck(rollout, spec.name, 'errors')) return null;
   const calibration = {
     ...getMetricCalibration(plan.analysis, spec.name),
     dispersion: getCurrentDispersion(rollout, metric),
@@ -70,9 +72,11 @@ const askAgainstHistory: Check = (rollout, spec, metric) => {
   if (history === null || stream === undefined) return null;
 
   const requests = (history.requestsPerSecond * history.durationMs) / 1000;
-  const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, 'canary'), null);
+  const latencyBound = null;
+  const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, 'canary'), latencyBound);
   const counts: HistoryCounts = {
     evidence: stream.evidence,
+    // The history says nothing about the team's `ceiling`, which the main comparison tests.
     settings: { ...settings, ceiling: null },
     history: { requests, failures: history.failureRatio * requests },
     historyMs: history.durationMs,
@@ -112,31 +116,40 @@ const askClientAborts: Check = ({ plan }, spec, { counts }) => {
   return answerClientAborts(aborts, plan.analysis.minFailures);
 };
 
-/** Prevents a pass if hardly any canary request succeeded, even with too few requests for a statistical test. */
-const askAnySuccess: Check = (rollout, spec, { counts, total }) => {
-  if (spec.kind !== 'counted') return null;
-  const state = `hardly any request to the canary succeeded${formatProbeCondition({ total })}`;
-  const hasStatuses = isCountingResponses(spec) && isPresetCheckEnabled(spec.signals, 'client-errors');
-  if (!hasStatuses) {
-    const failed = toReportedCountsByVersion(total);
-    if (spec.judge !== 'comparison' || !hasHardlyAnySuccess(failed)) return null;
-    return buildVerdict('pending', `${state}. Failures: ${formatFailureRates(failed)}`);
-  }
+const describeLackOfSuccess = (metric: MetricState): string =>
+  `hardly any request to the canary succeeded${formatProbeCondition(metric)}`;
 
-  const unsuccessful = selectCountedResponses(counts, (each) =>
-    toShareOfRequests(each, countUnsuccessfulResponses(each, null)),
+/** Returns `pending` if nearly all canary requests failed. A query's thresholds judge those failures themselves. */
+const askAnySuccessByFailures: Check = (_rollout, spec, metric) => {
+  const failed = toReportedCountsByVersion(metric.total);
+  if (spec.judge !== 'comparison' || !hasHardlyAnySuccess(failed)) return null;
+  return buildVerdict('pending', `${describeLackOfSuccess(metric)}. Failures: ${formatFailureRates(failed)}`);
+};
+
+/** Returns `pending` if nearly all canary responses are 3xx, 4xx or 5xx. After a selector switch, that can fail it. */
+const askAnySuccessByStatus: Check = (rollout, spec, metric) => {
+  const allRoutes = null;
+  const unsuccessful = selectCountedResponses(metric.counts, (each) =>
+    toShareOfRequests(each, countUnsuccessfulResponses(each, allRoutes)),
   );
   if (!hasHardlyAnySuccess(unsuccessful)) return null;
-  const explanation = `${state}. 3xx, 4xx and 5xx: ${formatFailureRates(unsuccessful)}`;
+  const explanation = `${describeLackOfSuccess(metric)}. 3xx, 4xx and 5xx: ${formatFailureRates(unsuccessful)}`;
   // After a selector switch all users are on the canary, and no bot or incident leaves them without any success.
   const isClear =
     usesStableBaseline(rollout, spec) && unsuccessful.canary.requests >= rollout.plan.analysis.minRequests;
   return isClear ? buildFailure('client-errors', explanation) : buildVerdict('pending', explanation);
 };
 
+/** Prevents a pass if hardly any canary request succeeded, even with too few requests for a statistical test. */
+const askAnySuccess: Check = (rollout, spec, metric) => {
+  if (spec.kind !== 'counted') return null;
+  const hasStatuses = isCountingResponses(spec) && isPresetCheckEnabled(spec.signals, 'client-errors');
+  return hasStatuses ? askAnySuccessByStatus(rollout, spec, metric) : askAnySuccessByFailures(rollout, spec, metric);
+};
+
 /**
- * Adds the route with the most evidence of a regression to a failed error rate. The route must have at most half of the
- * canary's requests, and at least three times its overall error rate.
+ * Adds the route with the most evidence of a regression to a failed error rate, if that route stands out. It needs more
+ * than one failure, at most half of the canary's requests, and at least three times its overall error rate.
  */
 export const withWorstRoute = (
   rollout: Rollout,
@@ -144,6 +157,7 @@ export const withWorstRoute = (
   metric: MetricState,
   verdict: MetricVerdict,
 ): MetricVerdict => {
+  // A failure with a `cause` comes from another test than the error rate's.
   if (verdict.kind !== 'failed' || verdict.cause || !isPresetCheckEnabled(spec.signals, 'per-route')) return verdict;
   const worst = findWorstRoute(metric.responsesByStep ?? [], getCurrentDispersion(rollout, metric));
   const all = metric.streams[0]?.evidence.subject ?? ZERO_COUNTS;

@@ -28,6 +28,8 @@ export const BROKEN_CANARY = { successShare: 0.75, failures: 5 } as const;
  * seconds to apply a confirmed weight.
  */
 const SILENCE = { successes: 2, ms: 30_000, logOdds: Math.log(1_000) } as const;
+/** A canary is not silent if its unsuccessful responses reach this share of the expected successes. */
+const MIN_SHARE_OF_UNSUCCESSFUL_RESPONSES = 1 / 4;
 /** One of four workers may serve the whole trickle. This many scrapes miss it in 1% of releases. */
 const SCRAPES_TO_REACH_EACH_WORKER = 16;
 
@@ -37,6 +39,7 @@ const MAX_TRICKLE_MS: Ms = 90_000;
 /** `isProven` is false while the failures or the slowness may be only those of a pod's first requests. */
 type Breakage = Readonly<Record<'looksBroken' | 'isProven', boolean>>;
 
+/** The canary looks broken at many times stable's latency. That is proven once it is well past its first requests. */
 const assessStalledCanary = (spec: PlannedCounter, metric: MetricState): Breakage => {
   const { requests } = sumSuccesses(spec, metric.recentScrapes?.readings.canary ?? []);
   const looksBroken = computeRelativeLatency(listPodHistories(metric).flat()) >= STALLED_LATENCY_FACTOR;
@@ -45,14 +48,15 @@ const assessStalledCanary = (spec: PlannedCounter, metric: MetricState): Breakag
 
 const assessFailingCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): Breakage => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
-  const [own, usual] = [sumSuccesses(spec, canary), sumSuccesses(spec, stable)];
-  const usualShare = usual.requests === 0 ? 1 : usual.successes / usual.requests;
-  const looksBroken = own.successes < BROKEN_CANARY.successShare * usualShare * own.requests;
+  const [ofCanary, ofStable] = [sumSuccesses(spec, canary), sumSuccesses(spec, stable)];
+  // A stable without requests excuses no failure.
+  const stableSuccessRate = ofStable.requests === 0 ? 1 : ofStable.successes / ofStable.requests;
+  const looksBroken = ofCanary.successes < BROKEN_CANARY.successShare * stableSuccessRate * ofCanary.requests;
   // Without a control, the failures must outlast a pod's first requests. Only a preset analyses a pod's first scrape,
   // without which a control may not show its first failures.
   const hasControl = isFromPreset(spec) && canRunControl(rollout, spec, 'first-failures');
   const minFailures = hasControl ? BROKEN_CANARY.failures : FIRST_REQUESTS + 1;
-  return { looksBroken, isProven: looksBroken && own.requests - own.successes >= minFailures };
+  return { looksBroken, isProven: looksBroken && ofCanary.requests - ofCanary.successes >= minFailures };
 };
 
 const assessBrokenCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): Breakage =>
@@ -91,9 +95,9 @@ const hasTrickleHadItsTime = (rollout: Rollout, spec: PlannedCounter, metric: Me
   // A silence only counts once the scrapes have had time to find the pod, and each of its workers.
   const mayBeUnseen =
     !hasSeries || (successes <= SILENCE.successes && mayScrapesMissWorker(rollout, spec, metric, scrapedMs));
-  const mayProveSilence =
-    mayBeUnseen && metric.quality.stable === 'complete' && canRunControl(rollout, spec, 'silence');
-  return scrapedMs >= MAX_TRICKLE_MS && !mayProveSilence;
+  // Waiting for that is only worthwhile if `checkTrickleIsAnswered` could then fail the canary.
+  const canSilenceFail = metric.quality.stable === 'complete' && canRunControl(rollout, spec, 'silence');
+  return scrapedMs >= MAX_TRICKLE_MS && !(mayBeUnseen && canSilenceFail);
 };
 
 /** True once the canary answers and looks broken in no metric, or once a longer trickle would show nothing. */
@@ -113,36 +117,50 @@ export const isTrickleOver = (rollout: Rollout, now: Ms): boolean => {
 export const isAwaitingFirstWeight = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
   const { trickle, endedAt: firstStepEndedAt } = rollout.record.steps[0] ?? {};
   if (trickle === undefined || firstStepEndedAt !== null) return false;
-  const isFirstWeightScraped =
-    (metric.scrapedUntil ?? 0) >= (trickle.endedAt ?? Infinity) + rollout.plan.timings.finalHoldMs;
+  // The first weight begins when the trickle ends, and the scrapes must cover at least `finalHoldMs` of it.
+  const firstWeightAt = trickle.endedAt ?? Infinity;
+  const isFirstWeightScraped = (metric.scrapedUntil ?? 0) >= firstWeightAt + rollout.plan.timings.finalHoldMs;
   return !isFirstWeightScraped && !assessBrokenCanary(rollout, spec, metric).isProven;
 };
 
+type TrickleCounts = ReturnType<typeof countTrickleSuccesses>;
+
+/** True if the canary has served users, or if the short time or chance may explain why it has not. */
+const mayCanaryBeAnswering = ({ timings }: Plan, counts: TrickleCounts): boolean => {
+  const { successes, failures, withProbes: successesWithProbes, expected, scrapedMs, hasSeries } = counts;
+  // Prometheus may not have found the pod yet, and a pod's first scrape may only give its starting values.
+  const minMs = SILENCE.ms + (hasSeries ? 0 : 2 * timings.counterIntervalMs);
+  if (scrapedMs < minMs || successes > SILENCE.successes) return true;
+  // Supposed probes may have been users. Failures count as answers too, because the error rate judges them.
+  return scorePoissonShortfall(successesWithProbes + failures, expected) < SILENCE.logOdds;
+};
+
+const describeSilence = ({ scrapedMs, expected, hasSeries }: TrickleCounts): string => {
+  const state = `the canary served no user requests for ${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
+  if (hasSeries) return `${state}. It may hang, or fail before it counts a request`;
+  return `${state}. It may hang, or its metrics may have been renamed`;
+};
+
 /**
- * Returns the verdict on a canary without successes in its trickle, or null. Most requests may bypass the route, so the
- * finding needs a control.
+ * Fails a canary that has hardly any success in its trickle: with `client-errors` if it responds with statuses such as
+ * 404, which its error rate does not count, and with `no-users` if it is silent. Otherwise returns null.
  */
 export const checkTrickleIsAnswered: Check = (rollout, spec, metric) => {
   const { plan, stage } = rollout;
   const isWatched = stage.name === 'trickle' && spec.name === plan.trickle?.metric && isDetectingHangs(spec);
+  // A source that another one has outcounted misses requests, so its low count shows nothing.
   if (!isWatched || isOutcounted(rollout, spec, metric)) return null;
+  // Most requests may bypass the route, and only a control can tell that from a silent canary.
   if (!canRunControl(rollout, spec, 'silence')) return null;
   const counts = countTrickleSuccesses(rollout, spec, metric, stage.since);
-  const { successes, failures, withProbes: successesWithProbes, requests, expected, scrapedMs, hasSeries } = counts;
-  // Prometheus may not have found the pod yet, and a pod's first scrape may only give its starting values.
-  const minMs = SILENCE.ms + (hasSeries ? 0 : 2 * plan.timings.counterIntervalMs);
-  if (scrapedMs < minMs || successes > SILENCE.successes) return null;
-  // A canary that fails all its requests is not silent, and the error rate decides.
-  if (scorePoissonShortfall(successesWithProbes + failures, expected) < SILENCE.logOdds) return null;
-  // A canary that responds with statuses such as 404 is not silent either, but its error rate does not count them.
-  const hasManyUnsuccessfulResponses = requests - successesWithProbes >= expected / 4;
-  if (hasManyUnsuccessfulResponses)
+  if (mayCanaryBeAnswering(plan, counts)) return null;
+
+  const { requests, withProbes: successesWithProbes, expected, scrapedMs } = counts;
+  if (requests - successesWithProbes >= MIN_SHARE_OF_UNSUCCESSFUL_RESPONSES * expected)
     return buildFailure('client-errors', `hardly any of the canary's ${formatCount(requests)} requests succeeded`);
-  // If worker processes share a metrics port, every scrape may have missed the one that served the trickle. Their
-  // counters then drop, which makes the counts incomplete. A drop on the canary alone only delays the verdict, because
-  // a hang can make its process restart.
-  if (metric.quality.stable !== 'complete' || mayScrapesMissWorker(rollout, spec, metric, scrapedMs)) return null;
-  const period = `${formatDuration(scrapedMs)}, although about ${formatCount(expected)} were expected`;
-  const causes = hasSeries ? 'or fail before it counts a request' : 'or its metrics may have been renamed';
-  return buildFailure('no-users', `the canary served no user requests for ${period}. It may hang, ${causes}`);
+  // If worker processes share a metrics port, every scrape may have missed the one that served the trickle. Stable's
+  // counters show that by falling. A fall on the canary alone only delays the verdict, because a hang can restart it.
+  const mayStableHaveWorkers = metric.quality.stable !== 'complete';
+  if (mayStableHaveWorkers || mayScrapesMissWorker(rollout, spec, metric, scrapedMs)) return null;
+  return buildFailure('no-users', describeSilence(counts));
 };

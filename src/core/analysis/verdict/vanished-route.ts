@@ -14,7 +14,10 @@ interface VanishedRoute {
   readonly is: EventRate;
 }
 
-/** Finds a route that had a clear share of stable's first requests, and has lost most of it on the canary. */
+/**
+ * Finds a route that had a clear share of stable's requests in the first half of the steps, and has lost most of it on
+ * the canary since the last step's weight was verified. Returns null if there is none, or if it may only be renamed.
+ */
 export const findVanishedRoute = ({ record }: Rollout, metric: MetricState): VanishedRoute | null => {
   const steps = metric.responsesByStep ?? [];
   const half = Math.ceil(steps.length / 2);
@@ -31,6 +34,7 @@ export const findVanishedRoute = ({ record }: Rollout, metric: MetricState): Van
   const shareOfNewRoutes = sumBy(newRoutes, (route) => toShare(after, route).events) / countAllRequests(after);
   for (const route of listCountedRoutes(before)) {
     const [was, is] = [toShare(before, route), toShare(after, route)];
+    // New routes may have taken the requests over: with the factor 3, if they have over 10% where this one had 30%.
     const mayBeRenamed = shareOfNewRoutes > was.events / was.exposure / CLEAR_CHANGE.factor;
     if (isClearlyHigher(was, is) && !mayBeRenamed) return { route, was, is };
   }

@@ -34,7 +34,7 @@ import type { Check } from './check.ts';
  * also exceed that usual share by `failed` for failed requests, or by `slow` for slow requests.
  */
 const DEGRADATION_LIMITS = { times: 3, failed: 0.01, slow: 0.1 } as const;
-/** Latency bounds below this are ignored, because such a short delay does not harm users. The user's `bound` is exempt. */
+/** Latency bounds below this are ignored, because such a delay does not harm users. The user's `bound` is exempt. */
 const MIN_HARMFUL_LATENCY_MS = 100;
 const MIN_WINDOW_MS: Ms = 30_000;
 /** One scrape straddles the recheck's end, two show stable's failures, and one shows the canary without them. */
@@ -58,20 +58,23 @@ export const findUsualRatio = ({ record: { steps } }: Rollout, spec: PlannedCoun
 const computeLimit = (spec: PlannedCounter, bound: number | null, usualRatio: number): number | null => {
   const { times, failed, slow } = DEGRADATION_LIMITS;
   if (spec.kind === 'counted') {
+    // An error rate that the team's threshold or `floor` accepts is never a degradation.
     const isRatioQuery = spec.judge !== 'comparison' && spec.gate.formula.statistic === 'failure-ratio';
     const acceptedRatio = isRatioQuery ? findFailureLimit(spec.gate.formula, spec.gate) : spec.floor;
     return Math.max(times * usualRatio, usualRatio + failed, acceptedRatio ?? 0);
   }
   // A latency query's threshold says how slow is too slow.
   if (spec.judge !== 'comparison') return null;
-  const isRelevantBound =
-    spec.bound === null
-      ? (bound ?? 0) * (getMsPerHistogramUnit(spec) ?? 0) >= MIN_HARMFUL_LATENCY_MS
-      : bound === spec.bound;
+  // A bound in an unknown unit counts as 0 ms, and so is ignored.
+  const boundMs = (bound ?? 0) * (getMsPerHistogramUnit(spec) ?? 0);
+  const isRelevantBound = spec.bound === null ? boundMs >= MIN_HARMFUL_LATENCY_MS : bound === spec.bound;
   return isRelevantBound ? Math.max(times * usualRatio, usualRatio + slow) : null;
 };
 
-/** Returns stable's counts in the last period, in the one before, and in both without the worst of several pods. */
+/**
+ * Returns stable's counts in the last period, in the one before, and in both without the worst of several pods. Stable
+ * is only broken if it fails in all of these cuts, because one burst or one sick pod is missing from at least one.
+ */
 const cutStableScrapes = (scrapes: readonly ScrapeReading[], index: number, at: Ms, periodMs: Ms): RequestCounts[] => {
   const newest = scrapes.filter(({ to }) => to > at - periodMs);
   const earlier = scrapes.filter(({ to }) => to <= at - periodMs && to > at - 2 * periodMs);
@@ -82,7 +85,13 @@ const cutStableScrapes = (scrapes: readonly ScrapeReading[], index: number, at: 
   return cuts.map((cut) => sumScrapedCounts(cut, index));
 };
 
-/** Returns the newest counts of the stream with this index, and its limit from stable's history. Null without one. */
+/** Lists a version's recent scrapes, without those of a sick pod and those from before the last recheck ended. */
+const listUsableScrapes = (rollout: Rollout, metric: MetricState, version: VersionRole): readonly ScrapeReading[] =>
+  (metric.recentScrapes?.readings[version] ?? []).filter(
+    ({ pod, from }) => from >= getLastRecheckEnd(rollout) && pod !== metric.sickPod?.name,
+  );
+
+/** Returns both versions' newest counts in one stream, and the limit that stable's history sets. Null without one. */
 const buildWindows = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -94,26 +103,26 @@ const buildWindows = (
   const limit = computeLimit(spec, metric.streams[index]?.latencyBound ?? null, usualRatio);
   if (limit === null) return null;
 
-  const at = getNewestScrapeTime(metric);
+  const [stable, canary] = [listUsableScrapes(rollout, metric, 'stable'), listUsableScrapes(rollout, metric, 'canary')];
+  const newestAt = getNewestScrapeTime(metric);
   const { counterIntervalMs } = rollout.plan.timings;
-  // A window is longer than a scrape interval, so that it has a scrape of every pod.
+  // The newest window is longer than a scrape interval, so that it has a scrape of every pod.
   const windowMs = Math.max(MIN_WINDOW_MS, 1.25 * counterIntervalMs);
-  const listScrapesAfter = (version: VersionRole, start: Ms): readonly ScrapeReading[] =>
-    (metric.recentScrapes?.readings[version] ?? []).filter(
-      ({ pod, from, to }) => to > start && from >= getLastRecheckEnd(rollout) && pod !== metric.sickPod?.name,
-    );
+  const isInWindow = ({ to }: ScrapeReading): boolean => to > newestAt - windowMs;
+  // Stable's two cuts by time together cover at least the shortest window, and each has a scrape.
   const cutMs = Math.max(MIN_WINDOW_MS / 2, counterIntervalMs);
-  // A broken stable is noticed once it has failed in two cuts, so it had begun to fail a cut earlier.
-  const onset = (metric.degraded?.since ?? at) - cutMs;
-  const canarySinceOnset = listScrapesAfter('canary', onset).filter(({ from }) => from >= onset);
+  // A degradation is noticed once stable has failed in both cuts, so it began a cut earlier. A new one is noticed now.
+  const onset = (metric.degraded?.since ?? newestAt) - cutMs;
+  // The canary's scrapes from before the onset would look healthy in any incident.
+  const isSinceOnset = ({ from, to }: ScrapeReading): boolean => from >= onset && to > onset;
   return {
     usualRatio,
     limit,
     dispersion: getMetricCalibration(rollout.plan.analysis, spec.name).dispersion,
-    stable: sumScrapedCounts(listScrapesAfter('stable', at - windowMs), index),
-    canary: sumScrapedCounts(listScrapesAfter('canary', at - windowMs), index),
-    stableCuts: cutStableScrapes(listScrapesAfter('stable', 0), index, at, cutMs),
-    canarySinceOnset: sumScrapedCounts(canarySinceOnset, index),
+    stable: sumScrapedCounts(stable.filter(isInWindow), index),
+    canary: sumScrapedCounts(canary.filter(isInWindow), index),
+    stableCuts: cutStableScrapes(stable, index, newestAt, cutMs),
+    canarySinceOnset: sumScrapedCounts(canary.filter(isSinceOnset), index),
   };
 };
 
@@ -139,7 +148,8 @@ const findStreamDegradation = (
     if (answer.canary !== 'degraded' || isSymptomExplained(rollout, metric, toOverloadSymptom(index))) return null;
   }
   const at = getNewestScrapeTime(metric);
-  // The hold is timed from when the canary failed, however long stable had been broken by then.
+  // The hold is timed from when the canary failed, however long stable had been broken by then. That clock is the
+  // whole metric's, so it also runs on from another stream's degradation.
   const hasCanaryJustFailed = answer.canary === 'degraded' && metric.degraded?.canary !== 'degraded';
   const since = hasCanaryJustFailed ? at : (metric.degraded?.since ?? at);
   const wasRechecked = previous?.wasRechecked === true || hasJustContinuedInRecheck(rollout, spec, at);
@@ -168,19 +178,19 @@ export const trackDegradation = (rollout: Rollout, spec: PlannedCounter, metric:
   return { ...metric, degraded: found.find(({ index }) => index === metric.degraded?.index) ?? found[0] };
 };
 
+/** Returns the usual ratio of a degraded stream. It has one, because the degradation was found against it. */
+const getHealthyLevel = (rollout: Rollout, spec: PlannedCounter, index: number): number =>
+  findUsualRatio(rollout, spec, index) ?? 0;
+
 /** Compares a degradation with the short incidents that stable's history has again and again. */
 const compareWithIncidents = (rollout: Rollout, spec: PlannedCounter, metric: MetricState, { index }: Degradation) =>
-  compareWithRecurringIncidents(
-    rollout.plan,
-    metric,
-    toOverloadSymptom(index),
-    findUsualRatio(rollout, spec, index) ?? 0,
-  );
+  compareWithRecurringIncidents(rollout.plan, metric, toOverloadSymptom(index), getHealthyLevel(rollout, spec, index));
 
 /** True if the old version fails and the canary does not, and neither a sick pod nor a usual incident explains it. */
 export const isOnlyStableBroken = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
   const { degraded, sickPod } = metric;
   if (degraded?.canary !== 'healthy') return false;
+  // Failures that have outlasted a recheck count as lasting, and are not explained away afterwards.
   if (degraded.wasRechecked) return true;
   // A router's counts have no pods, so they include the sick pod that the app's counts leave out.
   const includesSickPod =
@@ -195,7 +205,7 @@ const judgeBrokenStable = (
   { index, ratio, wasRechecked }: Degradation,
 ): MetricVerdict | null => {
   if (wasRechecked || !canRecheckMetric(rollout, spec)) return null;
-  const healthyLevel = findUsualRatio(rollout, spec, index) ?? 0;
+  const healthyLevel = getHealthyLevel(rollout, spec, index);
   const state = `stable fails ${formatRatio(ratio)} of its requests, up from ${formatRatio(healthyLevel)} before the rollout, and the canary does not`;
   const recheckCause = { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel };
   return { ...buildFailure('breaks-stable', state), recheckCause };
