@@ -72,7 +72,9 @@ const countReadyPods = (observation: Observation, version: VersionRole, firstScr
   if (firstScrapes.length === 0) return null;
   const { ready = 0, replicas = 0 } = observation[version] ?? {};
   const newPods = firstScrapes.filter((at) => at > observation.polledAt).length;
-  return Math.max(ready, Math.min(replicas, firstScrapes.length, ready + newPods));
+  // A newly scraped pod may already be among the ready ones, so the sum is limited to pods that exist and were scraped.
+  const maxPods = Math.min(replicas, firstScrapes.length);
+  return Math.max(ready, Math.min(maxPods, ready + newPods));
 };
 
 const listFirstScrapes = (rollout: Rollout, metric: MetricState): FirstScrapes => ({
@@ -90,6 +92,9 @@ const hasClusterChanged = (period: SharePeriod, observation: Observation, ready:
   !observation.hasDesiredTraffic ||
   VERSIONS.some((version) => (period.readyPods[version] ?? ready[version]) !== ready[version]);
 
+/** A pod whose first scrape is not known is taken to have always been scraped. */
+const UNKNOWN_FIRST_SCRAPE: Ms = 0;
+
 /** Lists the scrapes that began after `since`, and that hold all requests of a known length of time. */
 const listMeasurableScrapes = (
   { cursors }: MetricState,
@@ -97,13 +102,16 @@ const listMeasurableScrapes = (
   poll: PolledScrapes | null,
   since: Ms,
 ): readonly PodRequestTally[] => {
+  if (poll === null) return [];
   const tallies: PodRequestTally[] = [];
-  for (const { pod, from, to, requests } of poll?.readings ?? []) {
+  for (const { pod, from, to, requests } of poll.readings) {
+    const firstScrapeAt = getPodFirstSeenTime(cursors, version, pod) ?? UNKNOWN_FIRST_SCRAPE;
     // A pod's first scrape holds the requests of an unknown length of time.
-    const firstScrapeAt = getPodFirstSeenTime(cursors, version, pod) ?? 0;
-    // Its second scrape lacks the requests of the series that began since the first.
-    if (from === firstScrapeAt && poll?.hasUnreadFirstValues) continue;
-    if (to > from && from >= Math.max(since, firstScrapeAt)) tallies.push({ version, pod, from, to, requests });
+    const isFirstScrape = from < firstScrapeAt;
+    // Its second scrape lacks the requests with which a series began since the first, if those were not read.
+    const lacksRequests = from === firstScrapeAt && poll.hasUnreadFirstValues;
+    if (isFirstScrape || lacksRequests) continue;
+    if (to > from && from >= since) tallies.push({ version, pod, from, to, requests });
   }
   return tallies;
 };
@@ -163,6 +171,7 @@ export const updateShareMeasurement = (
   polls: Readonly<Record<VersionRole, PolledScrapes | null>>,
 ): MetricState => {
   const { observation, stage } = rollout;
+  // Requests before the weight is verified, or during a recheck, do not show the share at the step's weight.
   if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
   const firstScrapes = listFirstScrapes(rollout, metric);
   const { earlierRequests, period } = continueOrRestartPeriod(metric.shareMeasurement, observation, firstScrapes, {
@@ -174,20 +183,23 @@ export const updateShareMeasurement = (
   return { ...metric, shareMeasurement: { earlierRequests, period: extendedPeriod } };
 };
 
-/** True if the last poll found a change, or a pod that is starting and may have become ready since. */
+/** True if there was no poll, or if the last found a change or a starting pod that may have become ready since. */
 const mayClusterHaveChanged = (rollout: Rollout, metric: MetricState, period: SharePeriod): boolean => {
   const { observation } = rollout;
   if (observation === null) return true;
   const ready = countReadyPodsByVersion(observation, listFirstScrapes(rollout, metric));
-  const isPodStarting = VERSIONS.some(
-    (version) => (ready[version] ?? Infinity) < (observation[version]?.replicas ?? 0),
-  );
+  const isPodStarting = VERSIONS.some((version) => {
+    const [readyPods, status] = [ready[version], observation[version]];
+    // Series that name no pods (null) count a new pod's requests from its start.
+    return readyPods !== null && status != null && readyPods < status.replicas;
+  });
   return isPodStarting || hasClusterChanged(period, observation, ready);
 };
 
 const toCanaryShare = ({ canary, stable }: RequestsByVersion): BasisPoints | null =>
   canary + stable === 0 ? null : Math.round((ALL_TRAFFIC * canary) / (canary + stable));
 
+/** The assumed probes may move a reported share by at most 2 percentage points. */
 const MAX_SHARE_UNCERTAINTY: BasisPoints = 200;
 
 /** True if the step's share depends on whether the assumed probes were users. Probes do not follow the weight. */
@@ -197,6 +209,7 @@ const doesShareDependOnProbes = ({ step: { canary, stable } }: MetricState): boo
     canary: canary.requests + (canary.assumedProbes?.requests ?? 0),
     stable: stable.requests + (stable.assumedProbes?.requests ?? 0),
   });
+  // If all requests were assumed probes, the canary's share without them counts as 0%.
   return Math.abs((withProbes ?? 0) - (withoutProbes ?? 0)) > MAX_SHARE_UNCERTAINTY;
 };
 
@@ -205,7 +218,10 @@ const MIN_MEASURED_REQUESTS = 250;
 /** In a quiet step, it is enough to have measured this share of its requests. */
 const MIN_MEASURED_SHARE_OF_STEP = 1 / 4;
 
-/** Returns the canary's share of the requests at the current weight, or null if too few could be measured. */
+/**
+ * Returns the canary's share of the requests at the current weight. It is null if too few could be measured, or if the
+ * share depends on the assumed probes.
+ */
 export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {
   if (metric.shareMeasurement === undefined || doesShareDependOnProbes(metric)) return null;
   const { earlierRequests, period } = metric.shareMeasurement;

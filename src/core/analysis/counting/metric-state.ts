@@ -57,7 +57,10 @@ export const createSequentialTestState = (latencyBound: number | null): Evidence
   evidence: NO_EVIDENCE,
 });
 
-/** Clears the evidence of one error or latency test. The request totals and the learned burst size are kept. */
+/**
+ * Clears the evidence of one error or latency test, and the bursts of the version that it tested. The request totals
+ * and the dispersion that was learned from the reference are kept.
+ */
 const resetSequentialTestEvidence = ({ latencyBound, total, overdispersion }: EvidenceStream): EvidenceStream => ({
   ...createSequentialTestState(latencyBound),
   total,
@@ -107,6 +110,7 @@ export const NO_COMPARISON_STATE = {
 /** Clears a metric's evidence, because a version's behaviour before a fix or an update does not apply afterwards. */
 export const withoutEvidence = (metric: MetricState): MetricState => ({
   ...metric,
+  // A threshold metric's failed measurements are its evidence. `failedInStep` is cleared with the step instead.
   failedInRollout: 0,
   streams: metric.streams.map(resetSequentialTestEvidence),
   ...NO_COMPARISON_STATE,

@@ -56,14 +56,15 @@ export const wasPodScrapedBetween = (series: readonly Series[], pod: string | nu
   series.some((candidate) => candidate.pod === pod && candidate.points.some(([at]) => at > from && at < to));
 
 /**
- * True if the canary may have had requests from smoke tests, workflows, generated load or a preview before its first
- * user.
+ * True if the first value of a new canary series may hold requests from smoke tests, workflows, generated load or a
+ * preview. They begin before the first user, so only the series that appear up to the first step are suspected.
  */
-const hasCanaryHadTestTraffic = ({ plan, step }: Rollout): boolean => {
+const mayFirstValuesBeTestTraffic = ({ plan, step }: Rollout): boolean => {
   const hasTests = plan.smokeTests !== undefined || plan.workflows !== undefined || plan.load !== undefined;
+  // A preview without a pod of its own is served by the canary's pods.
   const servesPreview = plan.target.preview?.pod === null;
-  const isAtFirstStep = step <= 0;
-  return isAtFirstStep && (hasTests || servesPreview);
+  const isPastFirstStep = step > 0;
+  return !isPastFirstStep && (hasTests || servesPreview);
 };
 
 export interface NewSeriesOptions {
@@ -75,7 +76,8 @@ export interface NewSeriesOptions {
 
 /**
  * Returns the options for counting the series of stable's updated pods from zero. Their first scrape would otherwise
- * only give a starting value, and the analysis of the updated stable would take one more scrape interval.
+ * only give a starting value, and the analysis of the updated stable would take one more scrape interval. The options
+ * are empty before stable's update, and if a first value may hold requests from before `since`.
  */
 export const buildUpdatedStableSeriesOptions = (
   { plan, promotion: { committedAt } }: Rollout,
@@ -86,6 +88,7 @@ export const buildUpdatedStableSeriesOptions = (
   const hasReadNoSeries = Object.keys(cursors).length === 0;
   // Pods that served users during the update have counted requests before `since`.
   const mayHaveServedEarlier = isStableUpdatedUnderTraffic(plan) || hasReadNoSeries;
+  // A router's series (null) outlive stable's pods, and without `signals` it is not known whose the series are.
   const namesAppPods = signals?.podLabel != null;
   if (committedAt === null || mayHaveServedEarlier || !namesAppPods) return {};
   const isOnUpdatedPod = ({ pod }: Series): boolean => {
@@ -103,12 +106,22 @@ const areCanaryPodSeriesNew = (
   since: Ms,
 ): boolean => {
   // A provider that has earlier points of stable would also have those of an earlier canary pod.
-  const hasEarlierPoints = stableSeries.some(({ points }) => (points[0]?.[0] ?? since) < since);
+  const hasEarlierPoints = stableSeries.some(({ points: [first] }) => first !== undefined && first[0] < since);
   // Cursors are not saved, so a metric that has a sample but no cursors was sampled by an earlier job.
   const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
-  const didJobCreatePods =
-    !isResumed && getWorkloadKind(plan.target).canarySource !== 'borrowed' && plan.controller === undefined;
+  // A canary Deployment that belongs to the user, Flagger or Argo Rollouts may have pods that are older than this job.
+  const isCanaryOwned = getWorkloadKind(plan.target).canarySource !== 'borrowed' && plan.controller === undefined;
+  const didJobCreatePods = isCanaryOwned && !isResumed;
   return hasEarlierPoints || didJobCreatePods;
+};
+
+/**
+ * True if an earlier scrape of the same router lacked this series. Stable's series show those scrapes. Points that are
+ * less than half an interval apart belong to the same scrape.
+ */
+const isRouterSeriesNew = ({ pod, points }: Series, stableSeries: readonly Series[], scrapeMs: Ms): boolean => {
+  const firstAt = points[0]?.[0];
+  return firstAt !== undefined && wasPodScrapedBetween(stableSeries, pod, 0, firstAt - scrapeMs / 2);
 };
 
 /**
@@ -123,15 +136,13 @@ export const buildNewSeriesOptions = (
   const { target, timings } = rollout.plan;
   const stableSeries = listRequestSeries(stable);
   const arePodSeriesNew = areCanaryPodSeriesNew(rollout, metric, stableSeries, since);
-  const isNew = ({ pod, points }: Series): boolean => {
+  const isNew = (series: Series): boolean => {
+    // `signals` say whether the app or a router (null) counts the requests. Without them, only the pod's name tells.
     const isFromCanaryPod =
-      signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) : signals.podLabel !== null;
-    if (isFromCanaryPod) return arePodSeriesNew;
-    // A router's series is new if an earlier scrape of the same router lacked it. Stable's series show those scrapes.
-    // Points that are less than half an interval apart belong to the same scrape.
-    const absentUntil = (points[0]?.[0] ?? 0) - timings.counterIntervalMs / 2;
-    return wasPodScrapedBetween(stableSeries, pod, 0, absentUntil);
+      signals === undefined ? series.pod?.startsWith(`${target.canaryDeployment}-`) : signals.podLabel !== null;
+    return isFromCanaryPod ? arePodSeriesNew : isRouterSeriesNew(series, stableSeries, timings.counterIntervalMs);
   };
-  if (signals === undefined || hasCanaryHadTestTraffic(rollout)) return { isNew };
+  if (signals === undefined || mayFirstValuesBeTestTraffic(rollout)) return { isNew };
+  // A first value's requests came after the canary could first get a user. Until it can, `since` is the only limit.
   return { isNew, firstValueSince: rollout.traffic.firstTrafficAt ?? since };
 };

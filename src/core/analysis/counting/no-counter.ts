@@ -51,8 +51,9 @@ const measureLongestDecreasingSubsequence = (values: readonly number[]): number 
 };
 
 /**
- * Compares each value with the one `stride` points before it. True if at least a quarter of the changes are drops by
- * less than half, and if each third of the series has one.
+ * True if the values keep falling a little, as a gauge's do. Each is compared with the one `stride` points before it. A
+ * drop by half or more may be a restart, so only smaller ones count. A gauge falls in about half of its changes, and a
+ * quarter is enough. Each third of the series must have such a drop, which rules out a sum that only falls for a while.
  */
 const hasRepeatedSmallValueDrops = (values: readonly number[], stride: number): boolean => {
   const changes: ('small-drop' | 'other')[] = [];

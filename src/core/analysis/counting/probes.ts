@@ -28,6 +28,7 @@ export interface SmokeTestRequests {
 interface ProbeOptions {
   readonly version: VersionRole;
   readonly signals?: Signals | undefined;
+  /** False if the route sent the version no traffic during a scrape. If it is unset, every scrape may have had some. */
   readonly mayHaveHadTraffic?: (reading: ScrapeReading) => boolean;
   readonly smokeRequests?: SmokeTestRequests | undefined;
 }
@@ -43,8 +44,8 @@ const MAX_DIRECT_READING_MS: Ms = 5_000;
 const NOT_READY_STATUS = '503';
 
 /**
- * Lists the counts that hold requests with this route and status. Without a `status`, they are successes. A null
- * `route` means any route: first the requests without one, and then the busiest.
+ * Lists the counts that hold requests with this route and status. Without a `status`, they are successes: 2xx, or
+ * gRPC's `OK`. A null `route` means any route: first the requests without a route label (''), and then the busiest.
  */
 const listMatchingCounts = (counts: RouteCounts, route: string | null, status: string | undefined) => {
   const entries = Object.entries(counts).map(([key, count]) => {
@@ -53,6 +54,7 @@ const listMatchingCounts = (counts: RouteCounts, route: string | null, status: s
   });
   const hasStatuses = entries.some(({ countName }) => isResponseStatus(countName));
   const matchesStatus = (countName: string): boolean => {
+    // Without a status label, successes can only come from the total, and no particular status can be found.
     if (!hasStatuses) return status === undefined && countName === REQUESTS_KEY;
     if (status === undefined) return getHttpStatusClass(countName) === 2 || countName === 'OK';
     return countName === status || countName === `${status[0]}xx`;
@@ -93,6 +95,7 @@ const subtractRequests = (
     // Without statuses, the request count includes the failed requests, which must not be removed.
     const available = countName === REQUESTS_KEY ? count - failed : count;
     const amount = Math.max(0, Math.min(remaining, available));
+    // A 5xx response is also in the failed count, unless the metric's `failures` selector leaves it out.
     const failures = getHttpStatusClass(countName) === 5 ? Math.min(amount, failed) : 0;
     counts[toCountKey(REQUESTS_KEY, countRoute)] = getRouteCount(counts, REQUESTS_KEY, countRoute) - amount;
     if (countName !== REQUESTS_KEY) counts[toCountKey(countName, countRoute)] = count - amount;
@@ -101,6 +104,7 @@ const subtractRequests = (
     removedFailures += failures;
   }
   const requests = reading.requests - (maxRequests - remaining);
+  // Only a histogram has `>BOUND` counts. Its `failures` are slow requests, and not errors.
   const slowKeys = Object.keys(counts).filter((key) => key.startsWith('>'));
   if (slowKeys.length > 0) return capSlowRequests({ ...reading, requests, counts }, slowKeys);
   return { ...reading, requests, failures: reading.failures.map((count) => count - removedFailures), counts };
@@ -118,7 +122,8 @@ export const wereUsersSubtracted = (cursors: Cursors, version: VersionRole): boo
 
 /**
  * Returns the probes to subtract. A client that calls as regularly as a probe looks like one in stable's history, but
- * it follows the weight. An inferred probe is therefore dropped for good once it stops on any pod for two periods.
+ * it follows the weight. The probes that were inferred from that history are therefore dropped for good once their
+ * route goes silent on any pod for two periods. A startup probe is meant to stop, so its silence disproves nothing.
  */
 const dropDisprovedProbes = (
   probes: readonly CountedProbe[],
@@ -131,9 +136,11 @@ const dropDisprovedProbes = (
     const requests =
       route === null ? reading.requests - scrapeRequests : getRouteCount(reading.counts, REQUESTS_KEY, route);
     const key = `last-probe|${pod}|${route}`;
-    const silentMs = reading.to - (memory.getTime(key) ?? reading.to);
+    const lastSeenAt = memory.getTime(key);
+    // A probe that the pod has not had yet may still begin.
+    const hasStopped = lastSeenAt !== undefined && reading.to - lastSeenAt > 2 * intervalMs;
     if (requests > 0) memory.remember(key, { at: reading.to });
-    else if (silentMs > 2 * intervalMs) memory.remember(`disproved-probe|${route}`);
+    else if (hasStopped) memory.remember(`disproved-probe|${route}`);
   }
   return probes.filter(({ route, isInferred }) => !isInferred || !memory.has(`disproved-probe|${route}`));
 };
@@ -211,8 +218,10 @@ const subtractProbesWithBacklog = (
     const routeProbes = probes.filter((probe) => probe.route === route);
     const probeCount = routeProbes.length;
     const backlogKey = `backlog|${pod}|${route}`;
-    // A new pod begins with a backlog of one request for each probe.
-    const backlog = Math.min(MAX_BACKLOG_PER_PROBE * probeCount, memory.getAmount(backlogKey) ?? probeCount);
+    // A new pod begins with one request for each probe, so that rounding down leaves no probe among its users.
+    const carriedOver = memory.getAmount(backlogKey) ?? probeCount;
+    // The cap applies again here, because a probe may have been disproved since the last scrape.
+    const backlog = Math.min(MAX_BACKLOG_PER_PROBE * probeCount, carriedOver);
     const due = { probedMs, isStarting, scrapeRequests, backlog };
     const { rest, missing } = subtractProbesOnRoute(users, route, routeProbes, due);
     users = rest;
@@ -238,7 +247,7 @@ const subtractProbes = (
   const isStarting = !memory.has(`served|${pod}`);
   const isIdle = reading.requests === 0;
   // An app that counts metrics scrapes as requests has at least one request in every scrape interval. An interval
-  // without any proves that this app does not count them.
+  // without any proves that this app does not count them, except the first: a scrape is counted after its response.
   const disprovesScrapes = isIdle && !isFirstScrape && isScrapeCountingUnknown(signals, memory);
   if (disprovesScrapes) memory.remember(SCRAPES_NOT_COUNTED_KEY);
 
@@ -246,7 +255,8 @@ const subtractProbes = (
   const probes = dropDisprovedProbes(signals.probes, reading, memory, probedPod);
   const { users, isBacklogFull } = subtractProbesWithBacklog(reading, probes, memory, probedPod);
 
-  // If the app does not count all that was expected, the pod's earlier scrapes lost users in its place.
+  // If the app does not count all that was expected, the pod's earlier scrapes lost users in its place. A starting pod
+  // has shown no users that it could have lost.
   const hasExpectedTooMany = disprovesScrapes || (isIdle && isBacklogFull);
   if (hasExpectedTooMany && !isStarting) memory.remember(`${OVERSUBTRACTED_KEY}|${version}`);
   memory.remember(`scraped|${pod}`);
@@ -267,8 +277,10 @@ const subtractSmokeTests = (
     const key = `check|${index}`;
     const route = path.replace(/\?.*/, '');
     const wasSubtracted = memory.getTime(key) === round.at;
+    // With route labels, the series of health routes such as `/healthz` never enter a reading.
     const wasDroppedAsProbe = routeLabels.length > 0 && isProbeRoute(route);
     if (wasSubtracted || wasDroppedAsProbe) continue;
+    // The path may not be a route, as with `/items/7` and `/items/:id`. The request is then taken from any route.
     const hasRouteCounts = toCountKey(REQUESTS_KEY, route) in reading.counts;
     const requestsBefore = rest.requests;
     rest = subtractRequests(rest, 1, hasRouteCounts ? route : null, expectedStatus?.toString());
@@ -277,7 +289,10 @@ const subtractSmokeTests = (
   return rest;
 };
 
-/** Lists Prometheus's scrape as one more periodic probe if the readings come from the more frequent direct scrapes. */
+/**
+ * Adapts the signals to readings that come from the action's frequent direct scrapes. Prometheus's scrape is then one
+ * more periodic probe, and `scrapeCounting` says whether the app counts the direct scrapes.
+ */
 const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
   const { directScrape, probes } = signals;
   if (directScrape === undefined) return signals;
@@ -290,32 +305,47 @@ const isGuessingScrapes = (signals: Signals, memory: PollMemory): boolean =>
   signals.areScrapesAssumed === true || isScrapeCountingUnknown(signals, memory);
 
 /**
- * Returns the part of a subtraction that rests on the guess that the app counts its probes. That excludes a starting
- * pod's 503s, and the scrapes that are proven or that an interval without requests would have disproved. If a 503, a
- * proven scrape and 2 more successes were subtracted from `reading` to give `users`, those 2 are returned.
+ * Returns 1 if a scrape's own request is subtracted even if the app turns out not to count its probes, and otherwise 0.
+ * A scrape that is only `maybe` counted gives 1 too. It is a separate guess, which an interval without requests ends.
+ */
+const countScrapesOutsideProbeGuess = (expected: Signals, memory: PollMemory): number => {
+  // Assumed scrapes are given up together with the assumed probes. Direct scrapes are never assumed to be `counted`.
+  const isPartOfProbeGuess = expected.areScrapesAssumed && expected.scrapeCounting === 'counted';
+  return isPartOfProbeGuess ? 0 : countRequestsPerScrape(expected, memory);
+};
+
+type AssumedProbes = NonNullable<ScrapeReading['assumedProbes']>;
+
+/** Returns the requests that `whole` has beyond `part`. In a histogram, `failures` are the slow ones among them. */
+const computeDifference = (whole: ScrapeReading, part: ScrapeReading): AssumedProbes => ({
+  requests: Math.max(0, whole.requests - part.requests),
+  failures: whole.failures.map((count, index) => Math.max(0, count - (part.failures[index] ?? 0))),
+  counts: addRouteCounts([whole.counts, scaleRouteCounts(part.counts, -1)]),
+});
+
+/**
+ * Returns the requests that were subtracted from `reading` to give `users`, but are users if the app does not count its
+ * probes. The subtraction is repeated without that guess, and the results are compared. If 10 requests lost a starting
+ * pod's 503, a scrape and 2 probes, the guess leaves 6 users. Without it 8 are left, so the 2 probes are returned.
  */
 const selectAssumedProbes = (
   reading: ScrapeReading,
   users: ScrapeReading,
-  signals: Signals,
-  memory: PollMemory,
-): NonNullable<ScrapeReading['assumedProbes']> => {
+  scrapesOutsideGuess: number,
+): AssumedProbes => {
+  // The only failures that are ever subtracted are a starting pod's 503s, which are not taken for users either way.
   const notReadyProbes = sumOverRoutes(reading.counts, FAILED_KEY) - sumOverRoutes(users.counts, FAILED_KEY);
   const withoutNotReady = subtractRequests(reading, notReadyProbes, null, NOT_READY_STATUS);
+  // The scrape is only removed here if it was among the successes that `users` lost.
   const subtractedSuccesses = withoutNotReady.requests - users.requests;
-  const areScrapesPartOfGuess = signals.areScrapesAssumed && signals.scrapeCounting === 'counted';
-  const certainScrapes = areScrapesPartOfGuess ? 0 : countRequestsPerScrape(signals, memory);
-  const possibleUsers = subtractRequests(withoutNotReady, Math.min(certainScrapes, subtractedSuccesses), null);
-  return {
-    requests: Math.max(0, possibleUsers.requests - users.requests),
-    failures: possibleUsers.failures.map((count, index) => Math.max(0, count - (users.failures[index] ?? 0))),
-    counts: addRouteCounts([possibleUsers.counts, scaleRouteCounts(users.counts, -1)]),
-  };
+  const usersWithoutGuess = subtractRequests(withoutNotReady, Math.min(scrapesOutsideGuess, subtractedSuccesses), null);
+  return computeDifference(usersWithoutGuess, users);
 };
 
 /** Counts the requests that one scrape lost on a guess: its assumed probes, and the scrape's own request. */
 const countGuessedRequests = (reading: ScrapeReading, users: ScrapeReading, isScrapeGuessed: boolean): number => {
   const assumedProbes = users.assumedProbes?.requests ?? 0;
+  // If more than the assumed probes was subtracted, one of those requests is taken for the scrape.
   const wasScrapeSubtracted = users.requests + assumedProbes < reading.requests;
   return assumedProbes + (wasScrapeSubtracted && isScrapeGuessed ? 1 : 0);
 };
@@ -338,8 +368,13 @@ export const withoutProbeRequests = (
   let assumedScrapes = 0;
   for (const reading of readings) {
     let users = subtractProbes(reading, memory, version, expected);
+    // A pod that had no traffic cannot have lost users to the guess.
     const mayProbesBeUsers = isGuessingProbes(signals, cursors) && (users.requests > 0 || mayHaveHadTraffic(reading));
-    if (mayProbesBeUsers) users = { ...users, assumedProbes: selectAssumedProbes(reading, users, expected, memory) };
+    if (mayProbesBeUsers) {
+      const assumedProbes = selectAssumedProbes(reading, users, countScrapesOutsideProbeGuess(expected, memory));
+      users = { ...users, assumedProbes };
+    }
+    // This asks about Prometheus's scrapes, so it reads `signals`. `expected` may describe the direct scrapes instead.
     assumedScrapes += countGuessedRequests(reading, users, isGuessingScrapes(signals, memory));
     if (smokeRequests !== undefined) users = subtractSmokeTests(users, memory, smokeRequests, signals);
     userReadings.push(users);

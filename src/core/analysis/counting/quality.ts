@@ -88,14 +88,19 @@ const appendBusiestPoints = (before: MetricState['busiestPoints'], sample: Sampl
   for (const series of groupByPod(listRequestSeries(sample))) {
     const key = `${sample.version}|${series[0]?.pod ?? ''}`;
     const points = findBusiestPoints(series);
-    const earlierPoints = (busiestPoints[key] ?? []).filter(([at]) => at < (points[0]?.[0] ?? 0));
+    // Samples overlap, so only the points from before this one are kept. A pod without any points starts again.
+    const sampleStart = points[0]?.[0] ?? 0;
+    const earlierPoints = (busiestPoints[key] ?? []).filter(([at]) => at < sampleStart);
     busiestPoints[key] = [...earlierPoints, ...points].slice(-MAX_POINTS);
     pointsOfPods.push(busiestPoints[key]);
   }
   return { busiestPoints, pointsOfPods };
 };
 
-/** Lowers the quality of a version's counts if this poll shows a reason. `hasDrop` is a fall without a restart. */
+/**
+ * Lowers the quality of a version's counts to `unusable` if workers share its counters. It falls to `sample` if a limit
+ * cut the read off (`isPartial`), or if a counter fell without a restart (`hasDrop`).
+ */
 export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: boolean): MetricState => {
   const { version } = sample;
   const lowerTo = (quality: CountQuality): MetricState['quality'] => ({
@@ -108,7 +113,7 @@ export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: b
   if (!hasEverDropped) return metric;
   const { busiestPoints, pointsOfPods } = appendBusiestPoints(metric.busiestPoints, sample);
   if (areManyShared(pointsOfPods)) return { ...metric, busiestPoints, quality: lowerTo('unusable') };
-  return { ...metric, busiestPoints, quality: lowerTo(hasDrop ? 'sample' : 'complete') };
+  return { ...metric, busiestPoints, quality: hasDrop ? lowerTo('sample') : metric.quality };
 };
 
 /** A single process counts all of its probes, and those before its first scrape too. */
@@ -120,13 +125,15 @@ const measureProbesPerMs = (scrapes: readonly ScrapeReading[]): number =>
   sumBy(scrapes, ({ from, to }) => to - from);
 
 /**
- * True if the canary's scrapes may each show only one of several workers. Its counters have fallen, or they have fewer
- * probes than stable's pods get. A ready pod has answered its probes, so the other workers must have counted them.
+ * True if the canary's scrapes may each show only one of several workers: its counts are not complete, it has too few
+ * scrapes to tell, or it shows fewer probes than stable's pods get. A ready pod has answered its probes, so the other
+ * workers must have counted them.
  */
 export const mayCanaryHaveWorkers = ({ quality, recentScrapes }: MetricState): boolean => {
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
   // A single increase may be the step from one worker's counters to another's, which looks like probes and a user.
   const mayBeStepBetweenWorkers = canary.length === 1 && sumBy(canary, ({ requests }) => requests) > 0;
   if (quality.canary !== 'complete' || mayBeStepBetweenWorkers) return true;
+  // If a version has no scrapes, its rate is NaN and the answer is false.
   return measureProbesPerMs(canary) < MIN_SHARE_OF_PROBES * measureProbesPerMs(stable);
 };

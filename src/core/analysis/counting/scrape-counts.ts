@@ -51,13 +51,15 @@ interface ReadingOptions {
 interface DraftReading extends Pick<ScrapeReading, 'pod' | 'to'> {
   from: number;
   requests: number;
+  /** Unlike `requests`, this includes the routes of probes and metrics scrapes. */
   rawRequests: number;
+  /** An error metric has one entry. A histogram has its slow requests at each of the `latencyBounds`. */
   readonly failures: number[];
   readonly counts: Record<string, number>;
 }
 
-/** The route and HTTP status of a series. `route` is null for health probes and metrics scrapes. */
 interface RouteAndStatus {
+  /** It is '' if the series has no route label, and null if the series counts health probes or metrics scrapes. */
   readonly route: string | null;
   readonly status: string | null;
 }
@@ -67,6 +69,7 @@ interface RouteAndStatus {
  * values are untrusted and may be whole URLs.
  */
 const readRouteAndStatus = (id: string, signals: Signals | undefined, namedRoutes: Set<string>): RouteAndStatus => {
+  // Only `signals` say which labels hold the route and the status.
   if (signals === undefined) return { route: '', status: null };
   const labels = parseSeriesLabels(id);
   const route = readRouteFromLabels(labels, signals.routeLabels);
@@ -85,7 +88,10 @@ const GRPC_STATUS_LABELS = [
   'grpc_status',
 ];
 
-/** A gRPC code comes before the HTTP status, because a refused gRPC call has the HTTP status 200. */
+/**
+ * Returns a status such as `NotFound`, `503`, `5xx` or `0` (no response), or null if the series has none. A gRPC code
+ * comes before the HTTP status, because a refused gRPC call has the HTTP status 200.
+ */
 const readResponseStatus = (
   labels: ReadonlyMap<string, string>,
   { statusLabel, grpcStatusLabel = '' }: Signals,
@@ -105,7 +111,7 @@ const addRouteCount = ({ counts }: DraftReading, countName: string, route: strin
 /**
  * Adds one histogram series' slow requests to `draft.counts` at its own bounds, and to `draft.failures` at the analysed
  * `latencyBounds`. `bucketCounts` holds the requests up to each bound. A version with different buckets is read at its
- * next higher bound, which never counts a fast request as slow.
+ * next higher bound, which never counts a fast request as slow. Without a higher bound, no request counts as slow.
  */
 const addSlowRequestCounts = (
   draft: DraftReading,
@@ -114,13 +120,15 @@ const addSlowRequestCounts = (
   bucketCounts: ReadonlyMap<number, number>,
   latencyBounds: ReadingOptions['latencyBounds'],
 ): void => {
-  const seriesBounds = [...bucketCounts.keys()].sort((a, b) => a - b);
-  const countSlowerThan = (bound: number | undefined): number =>
-    bound === undefined ? 0 : Math.max(0, requests - (bucketCounts.get(bound) ?? 0));
-  for (const bound of seriesBounds) addRouteCount(draft, toSlowCountKey(bound), route, countSlowerThan(bound));
-  for (const [index, bound] of latencyBounds.entries()) {
-    const nextBound = bound === null ? undefined : seriesBounds.find((seriesBound) => seriesBound >= bound);
-    draft.failures[index] = (draft.failures[index] ?? 0) + countSlowerThan(nextBound);
+  const buckets = [...bucketCounts]
+    .map(([bound, fastRequests]) => ({ bound, slowRequests: Math.max(0, requests - fastRequests) }))
+    .sort((a, b) => a.bound - b.bound);
+  for (const { bound, slowRequests } of buckets) addRouteCount(draft, toSlowCountKey(bound), route, slowRequests);
+  for (const [index, analysedBound] of latencyBounds.entries()) {
+    // A histogram that is analysed at no bound is only compared by its mean.
+    if (analysedBound === null) continue;
+    const bucket = buckets.find(({ bound }) => bound >= analysedBound);
+    if (bucket !== undefined) draft.failures[index] = (draft.failures[index] ?? 0) + bucket.slowRequests;
   }
 };
 

@@ -51,15 +51,18 @@ const toStreamCounts = (failures: readonly number[]): RouteCounts =>
 export const sumScrapeReadings = (readings: readonly ScrapeReading[]): RouteCounts =>
   addRouteCounts(readings.flatMap(({ counts, failures }) => [counts, toStreamCounts(failures)]));
 
-/** Returns the whole rollout's counts of the version that is not under test. That is stable, until it is updated. */
+/**
+ * Returns the whole rollout's counts of the version that is not under test. That is stable, until it is updated. Like
+ * `sumScrapeReadings`, they include the failed or slow requests of each sequential test.
+ */
 export const sumReferenceCounts = ({ counts, streams, sickPod, versionUnderTest }: MetricState): RouteCounts => {
   if (versionUnderTest === 'stable') {
     const canaryFailures = streams.map(({ total }) => total.canary.failures);
     return { ...counts?.canary, ...toStreamCounts(canaryFailures) };
   }
   const stable = counts?.stable ?? {};
-  // The counts start again when a sick pod is found, but the totals of the sequential tests go on. Their failure ratio
-  // is then applied to the requests in the counts, so that both figures are on the same scale.
+  // Stable's latency counts start again when one of its pods is found sick, but the totals of the tests go on. Their
+  // failure ratio is then applied to the requests in the counts, so that both figures are on the same scale.
   const countFailures = ({ total }: EvidenceStream): number =>
     sickPod === undefined ? total.stable.failures : computeFailureRatio(total.stable) * countAllRequests(stable);
   return { ...stable, ...toStreamCounts(streams.map(countFailures)) };

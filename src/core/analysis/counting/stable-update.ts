@@ -51,11 +51,9 @@ export const findStableUpdateWindow = (
   // If the canary had all traffic, only requests that bypass the route reached the old version during the update. They
   // cannot make the new version look bad unless the old one failed more often.
   if (!isStableUpdatedUnderTraffic(plan) && !mayOldVersionFailMoreOften(metric)) return null;
-  // Only the first stage after stable's update can see the old version's requests. That is normally `return-some`.
-  // Without a router that stage does not exist, so the current stage counts as the first.
-  const isFirstStageAfterUpdate =
-    hasStageFlag(stage, 'isFirstTrafficReturn') ||
-    !plan.capabilities.supportsAllTraffic ||
-    plan.target.selectors !== undefined;
+  // `route: replicas` and `route: selector` have no `return-some` stage, so the current stage counts as the first.
+  const hasNoRouter = !plan.capabilities.supportsAllTraffic || plan.target.selectors !== undefined;
+  // Only the first stage after stable's update can see the old version's requests, which ended before that stage began.
+  const isFirstStageAfterUpdate = hasStageFlag(stage, 'isFirstTrafficReturn') || hasNoRouter;
   return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;
 };

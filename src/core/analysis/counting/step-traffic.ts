@@ -33,20 +33,22 @@ export const listFirstPodScrapeTimes = (
 ): readonly Ms[] => {
   const deployment = version === 'canary' ? plan.target.canaryDeployment : plan.target.deployment;
   const pods = listSeenPods(cursors, version).filter(({ name }) => name.startsWith(`${deployment}-`));
-  // The canary's pods from before a control or a disruption are gone.
+  const firstScrapeTimes = pods.map(({ firstSeenAt }) => firstSeenAt);
+  // The canary's pods from before a control or a disruption are gone. The time 0 keeps all pods.
   const controlEnd = analysis.rechecks?.findLast(({ control }) => control)?.control?.replacedAt ?? 0;
   const disruptedAt = analysis.disruptions?.at(-1)?.startedAt ?? 0;
-  const since = version === 'canary' ? Math.max(controlEnd, disruptedAt) : 0;
-  return pods.map(({ firstSeenAt }) => firstSeenAt).filter((at) => at >= since);
+  const podsReplacedAt = version === 'canary' ? Math.max(controlEnd, disruptedAt) : 0;
+  return firstScrapeTimes.filter((at) => at >= podsReplacedAt);
 };
 
 /**
- * Returns the share of a version's ready pods for which the metric has counts. Returns 1 if its series do not name
- * those pods, because the share is then unknown.
+ * Returns the share of a version's ready pods for which the metric has counts. Returns 1 if no pod is known to be
+ * ready, or if the series do not name those pods, because the share is then unknown.
  */
 export const computeScrapedPodShare = (rollout: Rollout, metric: MetricState, version: VersionRole): number => {
   const scrapedPods = listFirstPodScrapeTimes(rollout, metric, version).length;
-  return scrapedPods === 0 ? 1 : Math.min(1, scrapedPods / (rollout.observation?.[version]?.ready ?? 0));
+  const readyPods = rollout.observation?.[version]?.ready ?? 0;
+  return scrapedPods === 0 || readyPods === 0 ? 1 : Math.min(1, scrapedPods / readyPods);
 };
 
 interface WeightPeriod {
@@ -62,21 +64,30 @@ interface WeightPeriod {
 const getStepWeightStart = (step: Rollout['record']['steps'][number]): Ms =>
   getStepWeightVerifiedAt(step) ?? (step.trickle ? Infinity : step.startedAt);
 
-/** Divides all time into periods with one weight each: before the first weight, the trickle, each step, and after. */
+/**
+ * Divides all time into periods with one weight each: before the first weight, the trickle, each step, and after. A
+ * period that did not happen or has not begun is empty. There are none before the first step has started.
+ */
 const listWeightPeriods = ({ record: { steps }, phase, traffic }: Rollout): WeightPeriod[] => {
   const [first] = steps;
-  const firstWeightAt = first?.verifiedAt ?? first?.startedAt ?? 0;
-  const starts = steps.map(getStepWeightStart);
+  if (first === undefined) return [];
+  const firstWeightAt = first.verifiedAt ?? first.startedAt;
+  const trickleWeight = (first.trickle?.weight ?? 0) / ALL_TRAFFIC;
+  // While the rollout is progressing, the latest step's weight stays in effect even if that step has ended.
   const end = phase === 'progressing' ? Infinity : (steps.at(-1)?.endedAt ?? Infinity);
   const periods: WeightPeriod[] = [
     { step: null, from: 0, to: firstWeightAt, weight: 0 },
-    { step: null, from: firstWeightAt, to: starts[0] ?? 0, weight: (first?.trickle?.weight ?? 0) / ALL_TRAFFIC },
+    { step: null, from: firstWeightAt, to: getStepWeightStart(first), weight: trickleWeight },
   ];
-  for (const [index, { weight, verifiedAt }] of steps.entries()) {
-    const range = { from: starts[index] ?? 0, to: starts[index + 1] ?? end };
-    if (verifiedAt !== null) periods.push({ ...range, step: index, weight: weight / ALL_TRAFFIC });
+  let previousWeight = 0;
+  for (const [index, step] of steps.entries()) {
+    const next = steps[index + 1];
+    const range = { from: getStepWeightStart(step), to: next === undefined ? end : getStepWeightStart(next) };
+    const weight = step.weight / ALL_TRAFFIC;
+    if (step.verifiedAt !== null) periods.push({ ...range, step: index, weight });
     // Until a weight is confirmed, the router may still be sending the previous one.
-    else periods.push({ ...range, step: null, weight: (steps[index - 1]?.weight ?? 0) / ALL_TRAFFIC });
+    else periods.push({ ...range, step: null, weight: previousWeight });
+    previousWeight = weight;
   }
   // After the steps, any weight below 100% is taken for 0.
   periods.push({ step: null, from: end, to: Infinity, weight: traffic.desired.canary === ALL_TRAFFIC ? 1 : 0 });
@@ -105,6 +116,7 @@ const withPausedPeriods = (stepPeriods: readonly WeightPeriod[], { analysis }: R
 const didClientsKeepTheirVersion = ({ plan: { target }, record }: Rollout, { from }: ScrapeReading): boolean => {
   // Without `sticky`, only the route's own session affinity can keep clients on a version.
   if (target.sticky === undefined) return hasStickySessions(target);
+  // No requests are counted until the first weight is verified, so the default of 0 decides nothing.
   const firstWeightAt = record.steps.find(({ weight }) => weight > 0)?.verifiedAt ?? 0;
   return from >= firstWeightAt;
 };
@@ -155,8 +167,11 @@ const MAX_STRAY_FRACTION = 0.5;
 /** True if the canary's requests in its silence are few enough to be strays, both for its weight and for the time. */
 const isCanaryStillIdle = ({ plan, observation }: Rollout, silence: TrafficCounts['silence']): boolean => {
   const { pod, sticky } = MAX_STRAY_REQUESTS_PER_MINUTE;
-  const perMinute = hasStickySessions(plan.target) ? sticky : pod * (observation?.canary?.ready || 1);
+  // A canary without a ready pod gets the allowance of one pod.
+  const podCount = Math.max(1, observation?.canary?.ready ?? 0);
+  const perMinute = hasStickySessions(plan.target) ? sticky : pod * podCount;
   const maxByShare = Math.max(MAX_STRAY_FRACTION, MAX_STRAY_REQUEST_SHARE * silence.expectedRequests);
+  // One stray may come at any moment, however short the silence is.
   const maxByTime = 1 + (perMinute * silence.ms) / 60_000;
   return silence.answered <= Math.min(maxByShare, maxByTime);
 };
@@ -201,8 +216,11 @@ const extendSilence = (
   return isCanaryStillIdle(rollout, silence) ? silence : NO_SILENCE;
 };
 
+/** True if the metric is one that records responses by weight, and its counts can be assigned to a weight now. */
 const canCountStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
-  if (!isCountingResponses(spec) || metric.versionUnderTest !== 'canary' || isCountingMatchStep(rollout)) return false;
+  if (!isCountingResponses(spec)) return false;
+  // The steps are over once stable is under test. A `match` step selects its users by header or cookie, not by weight.
+  if (metric.versionUnderTest !== 'canary' || isCountingMatchStep(rollout)) return false;
   // The weights of Flagger and Argo Rollouts are only known from their status, which is some seconds late.
   if (rollout.plan.controller !== undefined) return false;
   // Full load is compared with the last step, so a scrape that spans both must not lower that step's counts.
@@ -231,11 +249,12 @@ const listCompleteCountStarts = (rollout: Rollout, spec: PlannedCounter, metric:
 const findRangeToCount = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): { from: Ms; to: Ms } | null => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   if (canary[0] === undefined || stable[0] === undefined) return null;
+  // For a vendor that reports in time buckets, each bucket is a scrape.
   const scrapeMs = spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs;
   const from = Math.max(metric.traffic?.countedUntil ?? 0, canary[0].from, stable[0].from);
   const to = Math.min(getTimeAllTargetsWereScraped(canary, scrapeMs), getTimeAllTargetsWereScraped(stable, scrapeMs));
   if (to <= from) return null;
-  // In the first scrape interval, some of stable's pods have no counts yet, and the total would come out too low.
+  // The first range waits for a whole scrape interval, before which some of stable's pods have no counts yet.
   const isFirstRange = metric.traffic === undefined;
   if (isFirstRange && getNewestScrapeTime(metric) < from + scrapeMs) return null;
   // The time in which a pod's scrapes fail is left out for both versions.
@@ -244,8 +263,8 @@ const findRangeToCount = (rollout: Rollout, spec: PlannedCounter, metric: Metric
 };
 
 /**
- * Adds a metric's new requests to each step's totals for canary and stable. It counts only up to the time
- * until which all targets have been scraped.
+ * Adds a metric's new requests to each step's totals and to the canary's silence, up to the time until which all
+ * targets have been scraped. Weights of 0% and 100% are left out, because the versions cannot be compared at them.
  */
 export const countStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): MetricState => {
   if (!canCountStepTraffic(rollout, spec, metric)) return metric;

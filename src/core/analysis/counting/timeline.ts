@@ -20,7 +20,10 @@ const sumLatency = ({ counts }: ScrapeReading): number => {
   return sum;
 };
 
-/** Returns the chart and the step's histogram with these scrapes added. A recognised query charts its own values. */
+/**
+ * Returns the chart with these scrapes added, and for a latency metric the step's histogram too. A metric with
+ * thresholds gets neither, because it charts its query's values.
+ */
 export const recordReportFigures = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -32,11 +35,15 @@ export const recordReportFigures = (
   const timeline = addScrapesToTimeline(rollout, spec, metric, version, readings);
   if (spec.kind !== 'latency' || readings.length === 0) return { timeline };
   const before = metric.stepHistogram ?? { canary: {}, stable: {} };
-  const added = readings.map((reading) => withAssumedProbesAsUsers(reading, 'latency').counts);
+  // The latency sum includes the assumed probes, so the request counts must include them too.
+  const added = readings.map((reading) => withAssumedProbesAsUsers(reading, spec.kind).counts);
   return { timeline, stepHistogram: { ...before, [version]: mergeRoutes([before[version], ...added]) } };
 };
 
-/** Adds one version's scrapes to the metric's chart, each as a period of at least a millisecond. */
+/** The chart drops a period without a length. */
+const MIN_PERIOD_MS: Ms = 1;
+
+/** Adds one version's scrapes to the metric's chart. A histogram's failures are those slower than its first bound. */
 export const addScrapesToTimeline = (
   { plan }: Rollout,
   spec: PlannedMetric,
@@ -47,11 +54,12 @@ export const addScrapesToTimeline = (
   // The first increase after a scrape outage spans the whole outage, which must remain a gap in the chart.
   const maxIntervalMs =
     spec.provider?.bucketMs ?? Math.max(DEFAULT_SCRAPE_INTERVAL_MS, 2 * plan.timings.counterIntervalMs);
-  // Like every reported rate, the chart keeps the assumed probes unless the version has no users.
+  // Like every reported rate, the chart keeps the assumed probes unless the version has no users. `'counted'` restores
+  // them only in `requests` and `failures`. That is enough for latency too, because its sum never lost them.
   const shownReadings =
     step[version].requests === 0 ? readings : readings.map((reading) => withAssumedProbesAsUsers(reading, 'counted'));
   const periods = shownReadings.map((reading) => ({
-    from: Math.min(reading.to - 1, Math.max(reading.from, reading.to - maxIntervalMs)),
+    from: Math.min(reading.to - MIN_PERIOD_MS, Math.max(reading.from, reading.to - maxIntervalMs)),
     to: reading.to,
     count: reading.requests,
     failures: reading.failures[0] ?? 0,
@@ -60,16 +68,20 @@ export const addScrapesToTimeline = (
   return addToTimeline(timeline, version, periods);
 };
 
-/** Charts a `query` metric's values since its previous measurement. After a gap, they cover only one interval. */
+/**
+ * Charts a `query` metric's values for the time since its previous measurement. If that is over two intervals ago, they
+ * cover only one interval and leave a gap.
+ */
 export const addMeasurementToTimeline = (
   { intervalMs: everyMs, provider }: PlannedQuery,
   { timeline, sampledAt }: MetricState,
   values: MetricState['lastValues'],
   now: Ms,
 ): MetricTimeline => {
+  // A vendor has a new value only once in each of its time buckets.
   const intervalMs = Math.max(everyMs, provider?.bucketMs ?? 0);
   const isConsecutive = sampledAt !== null && now - sampledAt <= 2 * intervalMs;
-  const from = isConsecutive ? Math.min(sampledAt, now - 1) : now - intervalMs;
+  const from = isConsecutive ? Math.min(sampledAt, now - MIN_PERIOD_MS) : now - intervalMs;
   return addValuesToTimeline(timeline, values, from, now);
 };
 

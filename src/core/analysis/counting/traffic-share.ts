@@ -57,6 +57,7 @@ export const recordRequestsForTrafficShare = (
   const scrapesPerPod = countScrapesPerPod(scrapes, providerScrapeMs);
   return {
     ...metric,
+    // The share rests on as many scrapes as the most often scraped pod has had.
     pendingShare: { ...pendingShare, scrapes: before.scrapes + Math.max(...scrapesPerPod) },
     // The canary has only been idle for as many scrapes as every one of its pods has had.
     idleScrapes: requests > 0 ? 0 : metric.idleScrapes + Math.min(...scrapesPerPod),

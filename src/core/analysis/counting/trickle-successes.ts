@@ -16,14 +16,15 @@ import { measureTimeSpan } from './intervals.ts';
 export const MIN_TRICKLE_SUCCESSES = 6;
 
 /**
- * Sums the scrapes' requests, including their assumed probes. A request is a success unless it failed or its client
- * gave up. With the `client-errors` check, a 3xx or 4xx counts in place of the latter. `probes` is the number of
- * requests that may have been probes.
+ * Sums the scrapes' requests, including their assumed probes. `probes` is the number that may have been probes.
+ * `successes` leaves out the failures and one group of statuses. With the `client-errors` check, these are 3xx, 4xx and
+ * their gRPC equivalents, but not HTTP client aborts. Without it, they are the requests whose client gave up.
  */
 export const sumSuccesses = (spec: PlannedCounter, scrapes: readonly ScrapeReading[]) => {
   const isUnsuccessful = isPresetCheckEnabled(spec.signals, 'client-errors') ? isClientError : isAbandonedStatus;
   const sum = { requests: 0, failures: 0, successes: 0, probes: 0 };
   for (const scrape of scrapes) {
+    // `'counted'` leaves the counts by status as they are. Probes are successes, so no unsuccessful status lacks any.
     const { requests, failures, counts, pod, from, to } = withAssumedProbesAsUsers(scrape, 'counted');
     // A latency metric's failures are only slow.
     const failed = spec.kind === 'counted' ? (failures[0] ?? 0) : 0;
@@ -65,8 +66,10 @@ export const countTrickleSuccesses = (
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   const scrapes = canary.filter(({ to }) => to > since);
   const hasSeries = scrapes.length > 0;
-  const from = Math.max(since, scrapes[0]?.from ?? 0);
+  // Successes are expected for the time that the canary's scrapes cover. Without any, stable's last scrape ends it.
+  const from = Math.max(since, scrapes[0]?.from ?? since);
   const until = (hasSeries ? scrapes : stable).at(-1)?.to ?? since;
+  // A rollout without a trickle expects none.
   const weight = (plan.trickle?.weight ?? 0) / ALL_TRAFFIC;
   const expected = (measureSuccessesPerSecond(spec, stable) * weight * Math.max(0, until - from)) / 1_000;
 
@@ -74,6 +77,7 @@ export const countTrickleSuccesses = (
   // The trickle is sized to outnumber the probes of the planned canary pods, so only their share is subtracted. A
   // router's series may name many more pods, whose supposed probes would cancel out every user.
   const scrapedPods = new Set(scrapes.map(({ pod }) => pod)).size;
+  // A plan always has a first step. Without scrapes the share is 1, and there are no probes to subtract.
   const plannedPodShare = Math.min(1, (plan.steps[0]?.canaryReplicas ?? 1) / scrapedPods);
   const successes = Math.max(0, withProbes - plannedPodShare * probes);
   return { requests, failures, successes, withProbes, expected, scrapedMs: until - since, hasSeries };

@@ -15,7 +15,8 @@ import { getLastPointTime, listRequestSeries } from './new-series.ts';
 
 /**
  * True if one of the team's metrics already checks 5xx responses: a preset, a `failures` selector that matches them, or
- * a query that tells successes from failures by their status.
+ * a query that tells successes from failures by their status. A dry run cannot stop the release, and an added source
+ * is not the team's, so neither counts.
  */
 const checksServerErrorStatuses = (spec: PlannedMetric): boolean => {
   if (spec.dryRun || spec.kind === 'latency') return false;
@@ -23,6 +24,7 @@ const checksServerErrorStatuses = (spec: PlannedMetric): boolean => {
   if (spec.origin === 'added') return false;
   const selectors = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.failures : spec.query));
   const outcomes = selectors.flatMap(({ matchers }) => matchers.map(classifyStatusMatcher));
+  // A query may compute a success rate, which 5xx responses lower just as well.
   return outcomes.includes('failures') || (spec.kind === 'measured' && outcomes.includes('successes'));
 };
 
@@ -30,8 +32,8 @@ const parseFirstSelector = (text: string): SelectorExpression | undefined =>
   listExpressionSelectors(parsePromql(text))[0];
 
 /**
- * Adds the 5xx responses of this poll that the team's own `failures` selector did not count. Nothing is stored before
- * the first one, or if another metric checks 5xx responses.
+ * Adds the 5xx responses of this poll that the team's own `failures` selector did not count, from the canary's first
+ * traffic until stable is updated. Nothing is stored before the first one, or if another metric checks 5xx responses.
  */
 export const trackUncountedServerErrors = (
   rollout: Rollout,
@@ -40,6 +42,7 @@ export const trackUncountedServerErrors = (
   getSample: SampleLookup,
 ): MetricState => {
   const { firstTrafficAt } = rollout.traffic;
+  // Only the `counters` origin has a `failures` selector that the team wrote. A vendor's is not PromQL.
   if (spec.kind !== 'counted' || spec.origin !== 'counters' || spec.source === 'vendor') return metric;
   if (firstTrafficAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
   const since = firstTrafficAt + rollout.plan.analysis.ignoreFirstMs;
@@ -61,7 +64,8 @@ const isServerErrorSeries = ({ id }: Series): boolean =>
 
 /**
  * Adds one version's 5xx responses that the `failures` selector did not count. `isExcluded` is null if `failures` uses
- * a different metric than `requests`. Their series cannot be matched then, so only their sums are compared.
+ * a different metric than `requests`. Their series cannot be matched then, so `errors` gets all 5xx responses, and
+ * `countedFailures` gets the selector's own count, which the verdict subtracts.
  */
 const addUncountedErrors = (
   before: UncountedErrors,
@@ -69,18 +73,18 @@ const addUncountedErrors = (
   isExcluded: SeriesFilter | null,
 ): UncountedErrors => {
   if (sample?.kind !== 'counters') return before;
-  const countedIds = new Set(sample.failures.map(({ id }) => id));
-  const errors = sample.requests.filter(isServerErrorSeries);
-  const uncountedSeries =
-    isExcluded === null ? errors : errors.filter((series) => !countedIds.has(series.id) && !isExcluded(series));
   const podStarts = findFirstScrapeByPod(sample.requests);
   const sumIncreases = (seriesList: readonly Series[]): number =>
     sumBy(seriesList, (series) => computeIncreaseSince(series, before.until, podStarts.get(series.pod)));
-  return {
-    errors: before.errors + sumIncreases(uncountedSeries),
-    countedFailures: before.countedFailures + (isExcluded === null ? sumIncreases(sample.failures) : 0),
-    until: Math.max(before.until, getLastPointTime(sample.requests)),
-  };
+  const errorSeries = sample.requests.filter(isServerErrorSeries);
+  const until = Math.max(before.until, getLastPointTime(sample.requests));
+  if (isExcluded === null) {
+    const countedFailures = before.countedFailures + sumIncreases(sample.failures);
+    return { errors: before.errors + sumIncreases(errorSeries), countedFailures, until };
+  }
+  const countedIds = new Set(sample.failures.map(({ id }) => id));
+  const uncountedSeries = errorSeries.filter((series) => !countedIds.has(series.id) && !isExcluded(series));
+  return { errors: before.errors + sumIncreases(uncountedSeries), countedFailures: before.countedFailures, until };
 };
 
 /**
@@ -118,8 +122,10 @@ const findFirstScrapeByPod = (seriesList: readonly Series[]): ReadonlyMap<string
  * increase is measured up to the series' highest value, so that a rise after a drop is not counted twice.
  */
 const computeIncreaseSince = ({ points }: Series, since: Ms, podStartedAt: Ms | undefined): number => {
-  const [firstAt = 0, first = 0] = points[0] ?? [];
-  const isNew = firstAt > since && firstAt > (podStartedAt ?? firstAt);
-  const base = isNew ? 0 : (points.findLast(([at]) => at <= since)?.[1] ?? first);
+  if (points[0] === undefined) return 0;
+  const [firstAt, firstValue] = points[0];
+  const isNew = firstAt > since && podStartedAt !== undefined && firstAt > podStartedAt;
+  // Any other series without a point up to `since` starts at its first value, whose requests may be older.
+  const base = isNew ? 0 : (points.findLast(([at]) => at <= since)?.[1] ?? firstValue);
   return points.reduce((highest, [at, value]) => (at > since ? Math.max(highest, value) : highest), base) - base;
 };
