@@ -24,7 +24,7 @@ import { findSlowestRoute, isRouteSlowOnlyInCanary, measureRouteLevels } from '.
 
 interface ControlReading {
   readonly measured: SymptomLevel;
-  /** False while more requests could change the result. */
+  /** False while more requests could change the result. If the control's time is up, the reading counts as it is. */
   readonly isComplete: boolean;
   /** What the service does with any version. Unset if the control lacks the symptom. */
   readonly explanation?: Pick<Control, 'warmUp' | 'routedShare' | 'slowRoute' | 'laterHalf'>;
@@ -69,15 +69,19 @@ const hasSlowControlRunLongEnough = ({ canary, pods, laterHalf }: Control, metri
   if (listPodHistories(metric).some((periods) => periods.length < 2)) return false;
   // Only the last control has `laterHalf`. It runs for as many requests as all canary pods had.
   if (laterHalf !== undefined) return countRequests(metric) >= laterHalf.requests;
-  // The next pods will get older than the canary's did.
+  // The canary's next pods will get older than its first ones, whose youngest had `canary.requests`. So each pod of the
+  // control covers one more age group, which doubles the age.
   return countRequestsOfYoungestPod(metric, pods) >= 2 * Math.max(FIRST_REQUESTS, canary.requests);
 };
 
 /** A control counts as fast once each of its pods has served this many requests. */
 const MIN_REQUESTS_OF_FAST_POD = 4 * FIRST_REQUESTS;
 
-/** Measures a control's latency. A slow one also gives its warm-up, and each level that the canary has recorded. */
-const measureSlowControl = ({ control, metric }: RunningControl): ControlReading | null => {
+/**
+ * Measures a control's latency, or returns null until its first requests are counted. A fast control explains nothing.
+ * A slow one gives its warm-up, and its own level beside the canary's `slowRoute` and `laterHalf`, where those are set.
+ */
+const measureControlLatency = ({ control, metric }: RunningControl): ControlReading | null => {
   const { canary, pods, slowRoute, laterHalf } = control;
   const warmUp = measureWarmUp('latency', metric);
   if (warmUp === null) return null;
@@ -100,7 +104,7 @@ const slownessTest: ControlTest = {
     haveFastPodsSlowedDown(metric)
       ? null
       : { level: measureLatency(metric), requests: countRequestsOfYoungestPod(metric) },
-  measureControl: (_rollout, running) => measureSlowControl(running),
+  measureControl: (_rollout, running) => measureControlLatency(running),
 };
 
 /** A pod's first age groups may hold a short cold start, which says nothing about its later requests. */
@@ -109,14 +113,15 @@ const COLD_START_GROUPS = 3;
 /**
  * Returns the canary's latency as a multiple of what its control's warm-up allows, or 1 for another symptom. The
  * allowance is a sum of extra latency, in multiples of stable's mean. If 100 requests are allowed 50, they may take 1.5
- * times as long as on stable, and a canary that takes 3 times as long gives 2.
+ * times as long as on stable, and a canary that takes 3 times as long gives 2. A fast control has no warm-up.
  */
 export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_UP }: Control): number => {
   if (symptom !== 'slowness') return 1;
   // Beyond its last age group, a warm-up is taken to halve with each group. But a control may run out of time before it
   // is as old as the canary, so its last group is repeated once before the halving starts.
   const extraLatency = [...warmUp.extraLatency];
-  if (extraLatency.length > COLD_START_GROUPS) extraLatency.push(extraLatency.at(-1) ?? 0);
+  if (extraLatency.length > COLD_START_GROUPS) extraLatency.push(...extraLatency.slice(-1));
+  // The canary's count is rounded, and may be 0.
   const requests = Math.max(1, canary.requests);
   const allowance = computeLatencyAllowance({ ...warmUp, extraLatency }, { age: 0, requests });
   const allowedLevel = 1 + allowance / requests;
@@ -148,14 +153,15 @@ const firstFailuresTest: ControlTest = {
     if (warmUp === null) return null;
     const measured = { level: warmUp.failures, requests: countRequests(metric) };
     const hasSymptom = measured.level >= canary.level / 2;
-    // A control that fails must also show when that ends.
+    // A control that fails must also show that this ends, so it serves `FIRST_REQUESTS` beyond its failures. One that
+    // does not fail needs only its first requests, or as few as the canary had.
     const minRequests = hasSymptom ? FIRST_REQUESTS + measured.level : Math.min(FIRST_REQUESTS, canary.requests);
     const isComplete = countRequestsOfYoungestPod(metric, pods) >= minRequests;
     return { measured, isComplete, ...(hasSymptom && { explanation: { warmUp } }) };
   },
 };
 
-/** Counts each version's responses in the time for which all pods have whole scrapes since `since`. */
+/** Counts each version's responses while all pods have whole scrapes since `since`. Both are 0 if a pod has none. */
 const countConcurrentResponses = ({ recentScrapes }: MetricState, since: Ms) => {
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
   const wholeScrapes = [canary, stable].flatMap((readings) =>
@@ -179,37 +185,57 @@ const toRate = ({ level, requests }: SymptomLevel): EventRate => ({ events: leve
 /** The control's responses must exceed the canary's by this factor, with this log-likelihood ratio. */
 const MORE_RESPONSES = { factor: 1 / MIN_ANSWERED_SHARE, logOdds: Math.log(20) } as const;
 
-/**
- * Measures a control's responses. If it has clearly more than the canary, the canary's are missing by its own fault.
- * Otherwise the rest bypass the route, and `routedShare` is the part that takes it. Returns null while neither shows.
- */
-const measureControlResponses = ({ stage }: Rollout, { control, metric }: RunningControl): ControlReading | null => {
-  const { canary, weight, pods } = control;
-  const counts = countConcurrentResponses(metric, stage.verifiedAt ?? stage.since);
-  if (counts.stable === 0 || listPodHistories(metric).length < pods) return null;
-  const measured = toResponseLevel(counts, weight);
+/** With this many expected canary requests, the routed share has a standard error of about 5%. */
+export const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;
+/** With this log-likelihood ratio, a control has fewer responses than its weight should yield. */
+const MIN_LOG_ODDS_OF_SHORTFALL = Math.log(20);
+
+const hasMoreResponsesThanCanary = (measured: SymptomLevel, { canary, weight }: Control): boolean => {
   // The score takes the expected responses for exact, but they come from stable's count, which is small at a high
   // weight. Scaling the score by stable's share of the traffic allows for that noise.
   const stableShare = 1 - weight / ALL_TRAFFIC;
   const logOdds = scoreHigherRate(toRate(measured), toRate(canary), MORE_RESPONSES.factor) * stableShare;
-  if (logOdds >= MORE_RESPONSES.logOdds) return { measured, isComplete: true };
-
-  const shareOfResponses = counts.canary / (counts.canary + counts.stable);
-  const routedShare = Math.min(1, (shareOfResponses * ALL_TRAFFIC) / weight);
-  const isPrecise = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
-  // A control that is nearer to its full share than to the canary's may yet prove to have more.
-  const isComplete = isPrecise && measured.level <= (1 + canary.level) / 2;
-  const hasShortfall = scorePoissonShortfall(counts.canary, measured.requests) >= MORE_RESPONSES.logOdds;
-  return isComplete || hasShortfall ? { measured, isComplete, explanation: { routedShare } } : null;
+  return logOdds >= MORE_RESPONSES.logOdds;
 };
 
+/** Returns the part of all requests that take the route. With 10% of the responses at a weight of 20%, it is 0.5. */
+const computeRoutedShare = (counts: Readonly<Record<VersionRole, number>>, weight: number): number => {
+  const shareOfResponses = counts.canary / (counts.canary + counts.stable);
+  return Math.min(1, (shareOfResponses * ALL_TRAFFIC) / weight);
+};
+
+/**
+ * Measures a control's share of its due responses. If that is clearly above the canary's, the canary is at fault, and
+ * there is no explanation. If the control falls short too, the explanation is that requests bypass the route. Returns
+ * null while neither shows.
+ */
+const measureControlResponses = ({ stage }: Rollout, { control, metric }: RunningControl): ControlReading | null => {
+  const counts = countConcurrentResponses(metric, stage.verifiedAt ?? stage.since);
+  const hasEveryPodServed = listPodHistories(metric).length >= control.pods;
+  if (counts.stable === 0 || !hasEveryPodServed) return null;
+  const measured = toResponseLevel(counts, control.weight);
+  if (hasMoreResponsesThanCanary(measured, control)) return { measured, isComplete: true };
+
+  const explanation = { routedShare: computeRoutedShare(counts, control.weight) };
+  // The due responses are estimated from stable's, so both numbers must be large.
+  const isPrecise = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
+  const isNearerToCanaryThanToFullShare = measured.level <= (1 + control.canary.level) / 2;
+  if (isPrecise && isNearerToCanaryThanToFullShare) return { measured, isComplete: true, explanation };
+
+  // The control may yet prove to have more. If its time is up first, a clear shortfall still shows a bypass.
+  const hasShortfall = scorePoissonShortfall(counts.canary, measured.requests) >= MIN_LOG_ODDS_OF_SHORTFALL;
+  return hasShortfall ? { measured, isComplete: false, explanation } : null;
+};
+
+/** The level is the responses at the latest weight, as a share of those that stable's responses predict. */
 const missingResponsesTest: ControlTest = {
   measureCanary: ({ plan, traffic, record }, _, metric) => {
-    const step = metric.traffic?.countsByStep.find((entry) => entry.step === record.steps.length - 1);
     // With sticky sessions, the share of the responses does not follow from the weight.
     const canCompare = !hasStickySessions(plan.target) && traffic.desired.canary < ALL_TRAFFIC;
-    const hasFinding = metric.verdict.recheckCause !== undefined && step !== undefined && step.stable > 0;
-    return canCompare && hasFinding ? toResponseLevel(step, traffic.desired.canary) : null;
+    // A finding that no bypass can explain, such as clients that give up, has no `recheckCause`.
+    if (!canCompare || metric.verdict.recheckCause === undefined) return null;
+    const latest = metric.traffic?.countsByStep.find(({ step }) => step === record.steps.length - 1);
+    return latest !== undefined && latest.stable > 0 ? toResponseLevel(latest, traffic.desired.canary) : null;
   },
   measureControl: measureControlResponses,
 };
@@ -223,7 +249,10 @@ const measureSuccesses = (rollout: Rollout, spec: PlannedCounter, metric: Metric
   return { level: withProbes / Math.max(1, expected), requests: expected };
 };
 
-/** A silent control excuses the canary with an empty explanation. A trickle is too thin to measure a routed share. */
+/**
+ * A control that clearly answers the trickle shows that the canary is at fault. A silent one may yet answer, so it runs
+ * until its time is up. It then excuses the canary with an empty explanation, as a trickle is too thin to measure more.
+ */
 const silenceTest: ControlTest = {
   measureCanary: (rollout, spec, metric) => measureSuccesses(rollout, spec, metric, rollout.stage.since),
   measureControl: (rollout, { control, spec, metric }) => {
@@ -241,6 +270,3 @@ export const CONTROL_TESTS: Readonly<Record<Control['symptom'], ControlTest>> = 
   'missing-responses': missingResponsesTest,
   silence: silenceTest,
 };
-
-/** With this many expected canary requests, the routed share has a standard error of about 5%. */
-export const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;

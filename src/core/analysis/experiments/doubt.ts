@@ -43,7 +43,8 @@ const SIGNALS_THAT_SWITCH_BACK: readonly (Symptom['signal'] | undefined)[] = ['c
 
 /**
  * True if this run may take the canary's traffic away and give it back. Flagger and Argo Rollouts set their own
- * weights, and `sweep` only samples the metrics.
+ * weights, a dry run moves no traffic for a finding, and `sweep` only samples the metrics. Once the promotion is
+ * committed, the traffic cannot go back. `signal` matters only to a selector switch, which is refused without one.
  */
 export const canRecheck = (
   { plan, traffic, promotion, control, analysis: { rechecks = [] } }: Rollout,
@@ -112,19 +113,23 @@ export const isSymptomExplained = (rollout: Rollout, metric: MetricState, sympto
 
 /** True if the client or incident that a recheck found has gone, so that it no longer explains anything. */
 export const hasOtherCauseEnded = (rollout: Rollout, metric: MetricState, { doubt, baseline }: Recheck): boolean => {
+  // The comparison is per request, and `unanswered` counts the requests themselves. It could never show a change.
   if (baseline === null || doubt.signal === 'unanswered') return false;
   const rates = compareWithRecheck(rollout, metric, doubt, baseline.counts);
   return rates !== null && scoreHigherRate(rates.before, rates.current, MIN_TOTAL_RISE) >= MIN_LOG_ODDS_OF_CHANGE;
 };
 
 /**
- * True if a scrape shows the service's current level. At full load, scrapes of the last step would dilute a symptom.
- * The canary's newest scrapes always count, because those of an idle stable have no requests.
+ * True if a recent scrape shows the service's current level. At full load it must have begun at that weight, because
+ * scrapes of the last step would dilute a symptom.
  */
 const isCurrentScrape = ({ traffic, plan, stage }: Rollout, metric: MetricState, scrape: ScrapeReading): boolean => {
   if (traffic.desired.canary < ALL_TRAFFIC) return true;
   if (stage.verifiedAt !== null && scrape.from >= stage.verifiedAt) return true;
-  return scrape.to > (metric.recentScrapes?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterIntervalMs / 2;
+  // The canary's newest scrapes always count, because those of an idle stable have no requests. They are the ones that
+  // ended within half an interval of its last.
+  const newestOfCanary = metric.recentScrapes?.readings.canary.at(-1);
+  return newestOfCanary === undefined || scrape.to > newestOfCanary.to - plan.timings.counterIntervalMs / 2;
 };
 
 const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCounts =>
@@ -134,7 +139,7 @@ const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCo
   );
 
 /** At weight 0, the service falls to stable's level if the canary is the cause. Otherwise it keeps its current one. */
-const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
+const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Required<Doubt> => {
   // During a recheck, stable also had the canary's clients.
   const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
   const recentStable = sumScrapeReadings(metric.recentScrapes?.readings.stable.filter(isAfterRecheck) ?? []);
@@ -151,22 +156,24 @@ const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Sy
 const hasTotalRisen = ({ degradedLevel, healthyLevel }: Doubt): boolean =>
   degradedLevel > MIN_TOTAL_RISE * healthyLevel;
 
-/** True if a recheck would have enough requests to recognise a symptom that continues. This is a power estimate. */
-const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt: Doubt): boolean => {
+/**
+ * True if a recheck would have enough requests to recognise a symptom that continues. This is a power estimate, which
+ * scores the events that the degraded level would give against those of the healthy level.
+ */
+const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt: Required<Doubt>): boolean => {
   if (!hasTotalRisen(doubt)) return false;
   // The first scrape of a recheck began before it, and does not count.
   const countedMs = getRecheckDurationMs(plan, doubt) - plan.timings.counterIntervalMs;
-  const requests = computeServiceRequestRate(metric, 0) * countedMs;
-  const exposure = requests / (doubt.countPerEvent ?? 1);
-  const logOdds = computePoissonLogLikelihoodRatio(
-    doubt.degradedLevel * exposure,
-    getPositiveHealthyLevel(doubt) * exposure,
-  );
-  return logOdds >= MIN_EXPECTED_LOG_ODDS;
+  const sinceOldestScrape = 0;
+  const requests = computeServiceRequestRate(metric, sinceOldestScrape) * countedMs;
+  const toEvents = (level: number): number => level * (requests / doubt.countPerEvent);
+  const [degraded, healthy] = [toEvents(doubt.degradedLevel), toEvents(getPositiveHealthyLevel(doubt))];
+  return computePoissonLogLikelihoodRatio(degraded, healthy) >= MIN_EXPECTED_LOG_ODDS;
 };
 
 /** True between a recheck at full load and the return of the weight. The evidence is then still that of full load. */
 const isReturningToFullLoad = (rollout: Rollout): boolean => {
+  // The canary has all traffic during the promotion, and in a step of 100%.
   const wasAtFullLoad = rollout.phase === 'promoting' || rollout.plan.steps[rollout.step]?.weight === ALL_TRAFFIC;
   const isWeightStillAway = getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY;
   return wasAtFullLoad && isWeightStillAway;
@@ -196,13 +203,17 @@ const assessBeforeNewScrapes = (recheck: Recheck, metric: MetricState, symptom: 
   return keepsLevels && isSameFinding ? toAssessment(recheck.doubt) : { kind: 'unmeasured' };
 };
 
-/** Assesses a symptom of the canary that raises the service's total too little for a reliable recheck. */
+/**
+ * Assesses a symptom of the canary that raises the service's total too little for a reliable recheck. It is `certain`
+ * unless an incident or one client may be its cause. Then it gets a weak recheck, or is `too-small` for now.
+ */
 const assessFaintSymptom = (rollout: Rollout, metric: MetricState, doubt: Doubt): SymptomAssessment => {
   const { plan, step } = rollout;
   // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.
   if (hasFullWeight(rollout, metric)) {
     if (hasTotalRisen(doubt)) return { kind: 'doubtful', doubt };
-    return { kind: countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0 ? 'too-small' : 'unmeasured' };
+    const isLevelMeasured = countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0;
+    return { kind: isLevelMeasured ? 'too-small' : 'unmeasured' };
   }
   // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom.
   const mayBeOneClient = doubt.signal === 'client-errors' || hasStickySessions(plan.target);

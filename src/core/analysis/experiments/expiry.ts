@@ -13,14 +13,15 @@ export const expireBaselines = (rollout: Rollout): Rollout => {
   let current = rollout;
   for (const [index, recheck] of (rollout.analysis.rechecks ?? []).entries()) {
     const metric = current.analysis.metrics.find(({ name }) => name === recheck.rollbackReason.metric);
+    // A recheck excuses only the canary, and not the updated stable.
     if (metric?.versionUnderTest !== 'canary' || !hasOtherCauseEnded(current, metric, recheck)) continue;
-    const restarted = recheck.doubt.signal === 'overload' ? metric : withoutEvidence(metric);
+    const cleared = recheck.doubt.signal === 'overload' ? metric : withoutEvidence(metric);
+    // The pods stay the same, so they keep their ages and histories.
+    const restarted = { ...cleared, podAges: metric.podAges, podHistory: metric.podHistory };
     current = updateRollout(current, {
       analysis: {
         rechecks: (current.analysis.rechecks ?? []).with(index, { ...recheck, baseline: null }),
-        metrics: current.analysis.metrics.map((other) =>
-          other === metric ? { ...restarted, podAges: metric.podAges, podHistory: metric.podHistory } : other,
-        ),
+        metrics: current.analysis.metrics.map((other) => (other === metric ? restarted : other)),
       },
     });
   }

@@ -20,26 +20,35 @@ const MAX_CONTROLS = 2;
 const listControls = ({ analysis: { rechecks = [] } }: Rollout): readonly Control[] =>
   rechecks.flatMap(({ control }) => (control === undefined || control.wasInterrupted ? [] : control));
 
+/** True if a control could not be measured, as when the old version did not start or harmed its users. */
+const wasAbandoned = ({ problem }: Control): boolean => problem !== undefined;
+
 /** True if a canary pod has served more requests than a control that was still warming up when it ended. */
 const havePodsOutlivedControl = ({ analysis }: Rollout, { warmUp, measured, pods }: Control): boolean => {
-  const ages = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
+  const lastExtraLatency = warmUp?.extraLatency.at(-1);
+  if (lastExtraLatency === undefined || measured === undefined) return false;
   // An extra latency of 0.5 in the control's last age group means that it ended at 1.5 times stable's latency.
-  const wasWarmingUp = 1 + (warmUp?.extraLatency.at(-1) ?? 0) >= RELEVANT_SLOWDOWN.factor;
-  const requestsPerControlPod = (measured?.requests ?? 0) / pods;
+  const wasWarmingUp = 1 + lastExtraLatency >= RELEVANT_SLOWDOWN.factor;
+  const ages = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
+  const requestsPerControlPod = measured.requests / pods;
   return wasWarmingUp && ages.some(({ requests }) => requests > requestsPerControlPod);
 };
 
-/** Returns the control for a symptom if the canary's pods have replaced it, and are still comparable with it. */
+/**
+ * Returns the latest control for a symptom if it was measured, and still stands for the pods under test. It does not
+ * once the canary has more pods or older ones than the control had, or once stable is updated. Otherwise returns null.
+ */
 export const findControlBeforePods = (rollout: Rollout, symptom: Control['symptom']): Control | null => {
   const control = listControls(rollout).findLast((candidate) => candidate.symptom === symptom);
-  if (control === undefined || control.problem !== undefined || rollout.promotion.committedAt !== null) return null;
+  if (control === undefined || wasAbandoned(control) || rollout.promotion.committedAt !== null) return null;
   const hasMorePods = (rollout.observation?.canary?.ready ?? 0) > control.pods;
   return hasMorePods || havePodsOutlivedControl(rollout, control) ? null : control;
 };
 
 /**
  * True if the old version can take the canary's place. The canary Deployment must be the rollout's own, and its Service
- * must have the old version's ports. A running check would test the wrong version.
+ * must have the old version's ports. A running check would test the wrong version. An abandoned control is not
+ * tried again.
  */
 const canReplaceCanary = (rollout: Rollout, spec: PlannedCounter): boolean => {
   const { target } = rollout.plan;
@@ -48,7 +57,7 @@ const canReplaceCanary = (rollout: Rollout, spec: PlannedCounter): boolean => {
     getWorkloadKind(target).canarySource === 'created' &&
     (target.wholeRelease?.portChanges ?? []).length === 0 &&
     (rollout.checks.workflows ?? []).every(({ state }) => state === 'passed') &&
-    listControls(rollout).every(({ problem }) => problem === undefined)
+    !listControls(rollout).some(wasAbandoned)
   );
 };
 
@@ -58,32 +67,44 @@ export const canRunControl = (rollout: Rollout, spec: PlannedCounter, symptom: C
   listControls(rollout).filter((control) => control.symptom === symptom).length < MAX_CONTROLS &&
   findControlBeforePods(rollout, symptom) === null;
 
-/** True if a control must settle a slowdown in the last step. Earlier controls were too short for that. */
+/** The last control serves as many requests as all canary pods had, and is the only one that records `laterHalf`. */
+const hasLastControlRun = (rollout: Rollout): boolean =>
+  listControls(rollout).some(({ laterHalf }) => laterHalf !== undefined);
+
+/**
+ * True if a failed latency metric gets the last control. An ordinary control is short, and shows only young pods. The
+ * last one runs once, and shows whether old pods of the old version are as slow as the canary is in its last step.
+ */
 const needsLastControl = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): boolean => {
   const doubt = findSlowdownDoubt(rollout, spec, metric);
-  if (doubt === null || !canReplaceCanary(rollout, spec)) return false;
-  // Only the last control records `laterHalf`.
-  const hasLastControlRun = listControls(rollout).some(({ laterHalf }) => laterHalf !== undefined);
-  if (hasLastControlRun) return false;
-  const comparableControl = findControlBeforePods(rollout, 'slowness');
-  // A hold makes the pods older than any control was. If no ordinary control is left, that must not cause a rollback.
-  if (comparableControl === null) return doubt.experiment === 'control' || !canRunControl(rollout, spec, 'slowness');
-  // A longer control cannot explain more than one that was already too fast.
-  return doubt.experiment === 'control' && computeUnexplainedSlowdown(comparableControl) < RELEVANT_SLOWDOWN.factor;
+  if (doubt === null || !canReplaceCanary(rollout, spec) || hasLastControlRun(rollout)) return false;
+  const earlierControl = findControlBeforePods(rollout, 'slowness');
+  if (doubt.experiment === 'hold') {
+    // Another test has failed the canary during the hold, which ages its pods beyond what any control has shown. That
+    // must not cause a rollback, so the last control steps in if no ordinary one is left.
+    return earlierControl === null && !canRunControl(rollout, spec, 'slowness');
+  }
+  // The doubt asks for a control. But a longer one cannot explain more than a comparable one that was already too fast.
+  return earlierControl === null || computeUnexplainedSlowdown(earlierControl) < RELEVANT_SLOWDOWN.factor;
 };
 
-/** Returns what a control must measure, or null. A verdict has no `cause` if the error rate or latency failed it. */
+/** Each of these findings means that hardly any request of a trickle has succeeded. */
+const SILENT_TRICKLE_CAUSES: readonly (string | undefined)[] = ['no-users', 'unanswered', 'client-errors'];
+
+/** Returns what a control must measure for a failed verdict, or null if no control can excuse the finding. */
 const findControlledSymptom = (
   { stage }: Rollout,
   { kind, judge }: PlannedCounter,
   { verdict: { cause, evidenceScore, recheckCause } }: MetricState,
 ): Control['symptom'] | null => {
-  if (stage.name === 'trickle' && ['no-users', 'unanswered', 'client-errors'].includes(cause ?? '')) return 'silence';
+  if (stage.name === 'trickle' && SILENT_TRICKLE_CAUSES.includes(cause)) return 'silence';
   // A query's threshold applies whatever the cause. Its breach has neither an evidence score nor a doubt.
   const isThresholdBreach = judge !== 'comparison' && evidenceScore === null && recheckCause === undefined;
   if (isThresholdBreach) return null;
   if (cause === 'unanswered') return 'missing-responses';
-  if (cause !== undefined && cause !== 'per-route') return null;
+  // A verdict has no `cause` if the overall error rate or latency failed it. A warm-up can also affect just one route.
+  const mayBeWarmUp = cause === undefined || cause === 'per-route';
+  if (!mayBeWarmUp) return null;
   return kind === 'latency' ? 'slowness' : 'first-failures';
 };
 
@@ -95,6 +116,7 @@ export const planControl = (rollout: Rollout, spec: PlannedCounter, metric: Metr
   if (!isLastControl && !canRunControl(rollout, spec, symptom)) return null;
   const canary = CONTROL_TESTS[symptom].measureCanary(rollout, spec, metric);
   if (canary === null) return null;
+  // The control gets as many pods as the canary has, and at least one.
   const pods = Math.max(1, rollout.observation?.canary?.replicas ?? 1);
   const histories = listPodHistories(metric);
   return {

@@ -21,7 +21,10 @@ import { getPositiveHealthyLevel } from './doubt.ts';
 const CLEAR_LOG_ODDS = Math.log(1000);
 /** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
 const MIN_LOG_ODDS_CONTINUED = Math.log(10);
+/** Where the burden of proof is reversed, the healthy level must be more likely by this log-likelihood ratio. */
 const MIN_LOG_ODDS_RECOVERED = Math.log(5);
+/** Any fall of stable's client errors counts, if it has this log-likelihood ratio. */
+const FALL_ON_STABLE = { factor: 1, logOdds: Math.log(10) } as const;
 /** Stable gets this long to recover from data that the canary wrote, however often it is scraped. */
 const MIN_OUTAGE_RECHECK_MS: Ms = 20_000;
 
@@ -48,9 +51,10 @@ const scoreSymptomContinued = ({ rollout, metric, doubt }: RunningRecheck, since
   const observedMs = computeObservedMs(metric, since, rollout.plan.timings.counterIntervalMs);
   if (observedMs === 0) return 0;
   const healthy = getPositiveHealthyLevel(doubt);
+  // A sum of latencies has a `countPerEvent`, which turns it into events. In any other count, each request is one.
+  const { degradedLevel, countPerEvent = 1 } = doubt;
   const score = (count: number, exposure: number): number =>
-    (count * Math.log(doubt.degradedLevel / healthy) - exposure * (doubt.degradedLevel - healthy)) /
-    (doubt.countPerEvent ?? 1);
+    (count * Math.log(degradedLevel / healthy) - exposure * (degradedLevel - healthy)) / countPerEvent;
   if (doubt.signal === 'unanswered') return score(computeServiceRequestRate(metric, since) * observedMs, observedMs);
   const counts = sumServiceCounts(metric, ({ from }) => from >= since);
   return score(countSymptom(counts, doubt), countAllRequests(counts));
@@ -76,8 +80,9 @@ export const hasStableRecoveredToo = (
   const metric = analysis.metrics.find(({ name }) => name === rollbackReason.metric);
   if (doubt.signal !== 'client-errors' || metric === undefined) return false;
   const toRate = (counts: RouteCounts) => ({ events: countSymptom(counts, doubt), exposure: countAllRequests(counts) });
-  const alone = sumScrapeReadings(metric.recentScrapes?.readings.stable.filter(({ from }) => from >= since) ?? []);
-  return scoreHigherRate(toRate(metric.counts?.stable ?? {}), toRate(alone), 1) >= MIN_LOG_ODDS_CONTINUED;
+  const inRollout = metric.counts?.stable ?? {};
+  const inRecheck = sumScrapeReadings(metric.recentScrapes?.readings.stable.filter(({ from }) => from >= since) ?? []);
+  return scoreHigherRate(toRate(inRollout), toRate(inRecheck), FALL_ON_STABLE.factor) >= FALL_ON_STABLE.logOdds;
 };
 
 /** Returns the service's counts at weight 0, and the time in which it serves that many requests. */
@@ -91,7 +96,10 @@ const buildEndedResult = ({ rollout, doubt }: RunningRecheck): RecheckResult => 
   baseline: null,
 });
 
-/** Returns when a recheck ends at the latest. An overloaded dependency may need minutes to work off its backlog. */
+/**
+ * Returns when a recheck ends at the latest. An overloaded dependency may need minutes to work off its backlog, so that
+ * gets more time. A symptom that came at full load and still continues may be such a backlog too.
+ */
 const getRecheckEnd = ({ rollout, doubt, since, durationMs, isStableOutage }: RunningRecheck, score: number): Ms => {
   const continuesAfterFullLoad = isRecheckAtFullLoad(rollout) && score >= MIN_LOG_ODDS_CONTINUED;
   const mayBeOverloaded = doubt.signal === 'overload' || continuesAfterFullLoad;
@@ -102,14 +110,16 @@ const getRecheckEnd = ({ rollout, doubt, since, durationMs, isStableOutage }: Ru
 const decideAfterPlannedLength = (running: RunningRecheck, score: number, now: Ms): RecheckResult | null => {
   const { rollout, metric, doubt, since, durationMs, isStableOutage } = running;
   const { counterIntervalMs, noDataTimeoutMs } = rollout.plan.timings;
-  // A slow recovery shows only in the last scrapes.
-  const lateScore = scoreSymptomContinued(running, now - Math.max(durationMs / 2, 2 * counterIntervalMs));
-  if (lateScore <= -CLEAR_LOG_ODDS) return buildEndedResult(running);
+  // A slow recovery shows only in the last scrapes. Two intervals hold a whole scrape of each pod.
+  const latePeriodMs = Math.max(durationMs / 2, 2 * counterIntervalMs);
+  if (scoreSymptomContinued(running, now - latePeriodMs) <= -CLEAR_LOG_ODDS) return buildEndedResult(running);
 
   const endsAt = getRecheckEnd(running, score);
   if (now < endsAt) return null;
-  const lastScrapeAt = metric.recentScrapes?.readings.stable.at(-1)?.to ?? 0;
-  const hasData = computeObservedMs(metric, since, counterIntervalMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
+  // Scrapes that stopped early would miss a late recovery.
+  const lastScrape = metric.recentScrapes?.readings.stable.at(-1);
+  const hasLateScrape = lastScrape !== undefined && lastScrape.to >= endsAt - durationMs / 2;
+  const hasData = computeObservedMs(metric, since, counterIntervalMs) > 0 && hasLateScrape;
   if (!hasData) return now < endsAt + noDataTimeoutMs ? null : { outcome: 'no-data', baseline: null };
 
   // An unclear score counts against the canary, with two exceptions. The request rate also drifts by itself, and a
@@ -132,6 +142,7 @@ export const findRecheckOutcome = (
   now: Ms,
 ): RecheckResult | null => {
   const metric = rollout.analysis.metrics.find(({ name }) => name === rollbackReason.metric);
+  // Without its metric, nothing can excuse the finding. `stopped` confirms it.
   if (metric === undefined) return { outcome: 'stopped', baseline: null };
   const durationMs = getRecheckDurationMs(rollout.plan, doubt);
   const isStableOutage = rollbackReason.cause === 'breaks-stable';

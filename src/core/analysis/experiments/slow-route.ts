@@ -23,6 +23,7 @@ export const findSlowestRoute = (metric: MetricState): Control['slowRoute'] => {
   if (slowest === undefined || next === undefined) return undefined;
   const [route, canary] = slowest;
   const [, runnerUp] = next;
+  // The route must be far slower than on stable too, whose level is 1.
   return canary.level >= MIN_ROUTE_FACTOR * Math.max(1, runnerUp.level) ? { route, canary } : undefined;
 };
 
@@ -30,7 +31,8 @@ export const findSlowestRoute = (metric: MetricState): Control['slowRoute'] => {
 export const isRouteSlowOnlyInCanary = ({ slowRoute }: Control): boolean => {
   if (slowRoute?.measured === undefined) return false;
   const { canary, measured } = slowRoute;
-  // A control serves more requests than the canary did, which dilutes a few cold ones. It then loses as much time in all.
+  // A control serves more requests than the canary did, which dilutes a few cold ones. The total lost time is not
+  // diluted, so the canary's must be higher too.
   const sumExtraLatency = ({ level, requests }: SymptomLevel): number => (level - 1) * requests;
   return canary.level >= MIN_ROUTE_FACTOR * measured.level && sumExtraLatency(canary) > sumExtraLatency(measured);
 };

@@ -19,8 +19,11 @@ import { measureRepairedShares } from '../windows/repairs.ts';
 /** True if a slowdown by this factor exceeds the tolerances, and the mean is what the user asked to compare. */
 export const isSlowdownRelevant = (spec: PlannedCounter, { latencyProfiles }: MetricState, factor: number): boolean => {
   if (spec.kind !== 'latency' || spec.bound !== null || !isComparedWithStable(spec)) return false;
-  const stableMean = compareMeanLatency(latencyProfiles?.allCounts ?? {})?.referenceMean ?? 0;
-  const increaseMs = (factor - 1) * stableMean * (getMsPerHistogramUnit(spec) ?? Infinity);
+  const means = compareMeanLatency(latencyProfiles?.allCounts ?? {});
+  if (means === null) return false;
+  // If the histogram's unit is unknown, any increase is large enough, and the factor decides alone.
+  const msPerUnit = getMsPerHistogramUnit(spec) ?? Infinity;
+  const increaseMs = (factor - 1) * means.referenceMean * msPerUnit;
   return factor >= RELEVANT_SLOWDOWN.factor && increaseMs >= RELEVANT_SLOWDOWN.ms;
 };
 

@@ -52,8 +52,10 @@ export interface ServiceTotal {
  */
 export const toServiceTotal = (window: ShareWindow, hangsPerResponse = Infinity): ServiceTotal => {
   const { ms, canary, stable } = window;
-  const hangs = Math.min(countDueResponses(window) - canary, hangsPerResponse * Math.max(1, canary));
-  return { durationMs: ms, responses: canary + stable, requests: canary + stable + Math.max(0, hangs) };
+  const missing = Math.max(0, countDueResponses(window) - canary);
+  // A canary without any response may hang too, so it gets the limit for one.
+  const maxHangs = hangsPerResponse * Math.max(1, canary);
+  return { durationMs: ms, responses: canary + stable, requests: canary + stable + Math.min(missing, maxHangs) };
 };
 
 /** At weight 0, the responses per millisecond return to the rate of requests if the canary is the cause. */

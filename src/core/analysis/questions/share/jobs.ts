@@ -10,7 +10,10 @@ import { MIN_SHARE_OF_JOBS } from '../../statistics/tolerances.ts';
 import { buildFailure, holdAtEndOfStep, type StepProgress } from '../answer.ts';
 import { MIN_EXPECTED_REQUESTS, measureShareOfWork, type ShareWindow } from './share-counts.ts';
 
-/** Chance must be ruled out, with this log-likelihood ratio, for a canary that does `margin` times the least share. */
+/**
+ * Chance must be ruled out, with this log-likelihood ratio, for a canary that does `margin` times the least share. If
+ * 100 jobs are due and the least share is half, the count must be below 50, and too low for a true mean of 75.
+ */
 const LOW_SHARE = { margin: 1.5, logOdds: Math.log(1_000) } as const;
 
 /** Holds, and then fails, a canary that clearly finishes too few of the jobs that its weight stands for. */

@@ -60,7 +60,10 @@ const doWholeScrapesContradict = ({ windows, wholeScrapes }: ShortfallCounts): b
   return whole.due >= MIN_DUE_TO_CONTRADICT && whole.answered / whole.due > (1 + overall.answered / overall.due) / 2;
 };
 
-/** Returns the log-likelihood ratio that the canary has fewer responses than a healthy one, whatever the reason. */
+/**
+ * Returns the log-likelihood ratio that the canary has fewer responses than a healthy one, whatever the reason. Users
+ * that may have been subtracted as probes are added back once, to the newest window, which errs in the canary's favour.
+ */
 const measureShortfall = (counts: ShortfallCounts): number => {
   const newest = counts.windows.at(-1);
   if (newest === undefined || doWholeScrapesContradict(counts)) return 0;
@@ -102,15 +105,19 @@ const weighHangs = (counts: ShortfallCounts): HangEvidence | null => {
   if (newest === undefined || newest.responses === 0 || newest.requests === newest.responses) return null;
 
   const byTotals = scoreHangsByTotals(totals, withoutCanary);
+  // The share follows the weight only if single requests are split.
   const byShare = split === 'requests' ? scoreHangsByShare(windows) : 0;
   const isFromShare = byShare >= Math.max(byTotals, SHORTFALL_LOG_ODDS.likely);
+  // With sticky sessions, only a part of the shortfall hangs, which the fitted total has. Otherwise all of it does, and
+  // a canary that misses half of its responses at a weight of 20% loses 10% of all requests.
   const { answered, due } = sumResponses(windows);
+  const missingShare = split === 'sessions' ? 1 - newest.responses / newest.requests : weight * (1 - answered / due);
   return {
     logOdds: isFromShare ? byShare : byTotals,
     isFromShare,
     hasTotalFallen: byTotals >= KNOWN_CAUSE_LOG_ODDS,
     newest,
-    missingShare: split === 'sessions' ? 1 - newest.responses / newest.requests : weight * (1 - answered / due),
+    missingShare,
   };
 };
 
@@ -124,9 +131,13 @@ const canWeightShowHangs = ({ windows, withoutCanary }: ShortfallCounts, evidenc
   const { newest, missingShare, isFromShare } = evidence;
   const hasEarlierTotal = withoutCanary !== null || windows.length > 1;
   if (!hasEarlierTotal || missingShare < MIN_MISSING_SHARE) return false;
+  // Evidence from the share is already strong, and does not depend on how precise the total is.
+  if (isFromShare) return true;
   const requestsPerMinute = (60_000 * newest.requests) / newest.durationMs;
   const logOddsPerMinute = scorePoissonShortfall((1 - missingShare) * requestsPerMinute, requestsPerMinute);
-  return isFromShare || logOddsPerMinute / (withoutCanary?.dispersion ?? 1) >= MIN_LOG_ODDS_PER_MINUTE;
+  // Without a history, the requests are taken to be independent.
+  const dispersion = withoutCanary?.dispersion ?? 1;
+  return logOddsPerMinute / dispersion >= MIN_LOG_ODDS_PER_MINUTE;
 };
 
 /**
@@ -143,34 +154,43 @@ const describeShortfall = ({ split, windows }: ShortfallCounts, evidence: HangEv
   const state = `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests`;
   if (!evidence.hasTotalFallen) return `${state}. The others may get no response`;
   const formatShare = (share: number): string => formatRatio(Number(share.toFixed(2)));
+  // With sticky sessions the canary's own number of requests is unknown, so the share is that of the whole service.
   const missing =
     split === 'sessions' ? `${formatShare(evidence.missingShare)} of all requests` : formatShare(1 - answered / due);
   return `${state}. The service's total fell too, so about ${missing} seem to get no response`;
 };
 
+const isKnownBypass = ({ logOdds }: HangEvidence): boolean => logOdds <= -KNOWN_CAUSE_LOG_ODDS;
+
+/** Turns the log-likelihood ratio for hangs into a score that can be compared with the rollback threshold. */
+const toEvidenceScore = ({ logOdds }: HangEvidence): number =>
+  HANG_EVIDENCE_WEIGHT * Math.exp(Math.min(MAX_LOG_ODDS, logOdds));
+
 /**
- * Returns null if the canary has its share, or if its shortfall bypasses the route. Evidence of hangs is a doubt for an
- * experiment. So is a shortfall whose cause the last step has not shown, because no higher weight follows.
+ * Answers whether some of the canary's requests hang:
+ * - `failed`, with a doubt for an experiment, if hangs are evident or the last step ends with a clear shortfall.
+ * - `held` while the current weight or a coming control may yet show the cause, until the time for holds is used up.
+ * - null if the canary has its share, if the shortfall bypasses the route, or if nothing can show its cause now.
  */
 export const answerShortfall = (counts: ShortfallCounts, progress: StepProgress): MetricVerdict | null => {
-  const shortfall = measureShortfall(counts);
-  const evidence = shortfall < SHORTFALL_LOG_ODDS.suspect ? null : weighHangs(counts);
-  if (evidence === null || evidence.logOdds <= -KNOWN_CAUSE_LOG_ODDS) return null;
+  const shortfallLogOdds = measureShortfall(counts);
+  if (shortfallLogOdds < SHORTFALL_LOG_ODDS.suspect) return null;
+  const hangs = weighHangs(counts);
+  if (hangs === null || isKnownBypass(hangs)) return null;
 
-  const explanation = describeShortfall(counts, evidence);
-  const doubt = { ...buildFailure('unanswered', explanation), recheckCause: toHangDoubt(evidence.newest) };
-  const isMeasured = isWeightMeasured(counts, evidence);
-  const canDecideAtWeight = shortfall >= SHORTFALL_LOG_ODDS.likely && canWeightShowHangs(counts, evidence);
+  const explanation = describeShortfall(counts, hangs);
+  const canWeightDecide = shortfallLogOdds >= SHORTFALL_LOG_ODDS.likely && canWeightShowHangs(counts, hangs);
+  // No higher weight follows the last step. A control can decide instead, if its share follows from the weight.
+  const canControlDecide = progress.isLastStep && counts.split === 'requests' && counts.canRunControl;
 
-  // Enough evidence of hangs needs no further step.
-  const evidenceScore = HANG_EVIDENCE_WEIGHT * Math.exp(Math.min(MAX_LOG_ODDS, evidence.logOdds));
-  if (canDecideAtWeight && isMeasured && evidenceScore >= progress.rollbackOdds) return { ...doubt, evidenceScore };
+  if (isWeightMeasured(counts, hangs)) {
+    const failure = { ...buildFailure('unanswered', explanation), recheckCause: toHangDoubt(hangs.newest) };
+    const evidenceScore = toEvidenceScore(hangs);
+    if (canWeightDecide && evidenceScore >= progress.rollbackOdds) return { ...failure, evidenceScore };
+    if (canControlDecide && progress.isOver && shortfallLogOdds >= SHORTFALL_LOG_ODDS.clear) return failure;
+  }
 
-  // Otherwise a clear shortfall gets a control at the end of the last step, which is held until then.
-  const needsControl = progress.isLastStep && counts.split === 'requests' && counts.canRunControl;
-  if (needsControl && progress.isOver && isMeasured && shortfall >= SHORTFALL_LOG_ODDS.clear) return doubt;
-
-  // A recheck would end the canary's sticky sessions, so only a fall of the total may hold their weight.
-  const isSuspect = canDecideAtWeight && (counts.split !== 'sessions' || evidence.hasTotalFallen);
-  return isSuspect || needsControl ? holdForEvidence(explanation, progress) : null;
+  // With sticky sessions a good canary has a shortfall too, so only a fall of the total is worth a hold.
+  const isWorthHolding = canWeightDecide && (counts.split !== 'sessions' || hangs.hasTotalFallen);
+  return isWorthHolding || canControlDecide ? holdForEvidence(explanation, progress) : null;
 };

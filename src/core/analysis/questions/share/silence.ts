@@ -30,9 +30,12 @@ export interface SilentPeriod {
   readonly hasAnswered: boolean;
 }
 
+/** A silence must miss this many requests for each subtracted probe. A higher margin finds a silence later. */
+const MARGIN_PER_PROBE = 2;
+
 /**
- * Returns a silence that is no chance, or null. `probesPerMs` were subtracted from the canary's requests. If the app
- * does not count its probes, that removed as many users instead.
+ * Returns the silence if too many requests are missing for chance, and otherwise null. `probesPerMs` were subtracted
+ * from the canary's requests. If the app does not count its probes, that removed as many users instead.
  */
 export const findSilentPeriod = (
   windows: readonly ShareWindow[],
@@ -41,11 +44,12 @@ export const findSilentPeriod = (
 ): SilentPeriod | null => {
   const { answered, due } = sumResponses(windows);
   const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
-  // If some requests bypass the route, the canary had only a part of its share before the silence too.
+  // If some requests bypass the route, the canary had only a part of its share before the silence too. With 50 of
+  // 100 due responses until then, only half as many are expected in the silence.
   const dueBeforeSilence = Math.max(1, due - silence.expectedRequests);
   const earlierPart = hasAnswered ? Math.min(1, answered / dueBeforeSilence) : 1;
   const expectedRequests = silence.expectedRequests * earlierPart;
-  const marginForProbes = 2 * probesPerMs * silence.ms;
+  const marginForProbes = MARGIN_PER_PROBE * probesPerMs * silence.ms;
   if (expectedRequests < MIN_EXPECTED_REQUESTS + marginForProbes) return null;
   return { ms: silence.ms, expectedRequests, hasAnswered };
 };

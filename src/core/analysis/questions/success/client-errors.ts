@@ -34,6 +34,7 @@ const MIN_CLIENT_ERRORS = 5;
 const CLIENT_ERROR_TOLERANCE = 1.25;
 /** The evidence score that shows that the canary has more unsuccessful responses of all kinds together. */
 const MIN_ODDS_OF_LOST_SUCCESSES = 3;
+const NO_TOLERANCE = 1;
 
 interface ClientErrorComparison extends ResponseComparison {
   readonly symptom: Symptom;
@@ -49,8 +50,9 @@ export const toShareOfRequests = (counts: RouteCounts, failures: number): Reques
   failures,
 });
 
-/** Lists the tests: one for each route, one for each status, and one for all client errors together. */
+/** Lists the tests, narrowest first: one for each of stable's routes, one for each status, and one for all together. */
 const listClientErrorSymptoms = (canary: RouteCounts, stable: RouteCounts, byRoute: boolean): readonly Symptom[] => {
+  // The empty route holds the requests without a route label.
   const routes = byRoute ? listCountedRoutes(stable).filter((route) => route !== '') : [];
   const statuses = new Set(listClientErrorStatuses(addRouteCounts([canary, stable])).map(toStatusGroup));
   const signal = 'client-errors';
@@ -105,23 +107,36 @@ const compareWithPooledStable: typeof compareShareOfRequests = (steps, count, se
 };
 
 /**
- * True if the client errors took the place of successes. A 400 instead of a 500, or a 410 instead of a 404, costs no
- * user a response.
+ * True if at least half of the excess client errors took the place of successes. A 400 instead of a 500, or a 410
+ * instead of a 404, costs no user a response.
  */
 const hasLostSuccesses = (steps: readonly StepResponses[], { symptom, excess }: ClientErrorComparison): boolean => {
   const count = (counts: RouteCounts): number => countUnsuccessfulResponses(counts, symptom.route);
-  const unsuccessful = compareShareOfRequests(steps, count, buildSimpleSettings(1));
+  const unsuccessful = compareShareOfRequests(steps, count, buildSimpleSettings(NO_TOLERANCE));
   return unsuccessful.evidenceScore >= MIN_ODDS_OF_LOST_SUCCESSES && unsuccessful.excess >= excess / 2;
 };
 
-/** Returns the status that the report names for a symptom, such as `404`. */
-const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string => {
+/** Returns the status that the report names for a symptom, such as `404`. A symptom with a finding always has one. */
+const findMostFrequentStatus = (canary: RouteCounts, { countKind, route }: Symptom): string => {
+  const isInSymptom = (status: string) => countKind === CLIENT_ERRORS_KEY || countKind === toStatusGroup(status);
   const countStatus = (status: string): number =>
-    sumMatchingCounts(canary, (name, route) => name === status && (symptom.route ?? route) === route);
-  const statuses = listClientErrorStatuses(canary).filter((status) =>
-    [CLIENT_ERRORS_KEY, toStatusGroup(status)].includes(symptom.countKind),
-  );
+    sumMatchingCounts(canary, (name, countRoute) => name === status && (route === null || route === countRoute));
+  const statuses = listClientErrorStatuses(canary).filter(isInSymptom);
   return statuses.sort((a, b) => countStatus(b) - countStatus(a))[0] ?? '';
+};
+
+/**
+ * The text reads "the canary returns 404 on `/cart` where stable succeeds. Share of all requests: ", and then both
+ * rates. Those come from the `reported` counts, as in the report's table.
+ */
+const describeClientErrors = (symptom: Symptom, status: string, reported: MetricState['counts']): string => {
+  const where = symptom.route === null ? '' : ` on ${quoteRouteLabel(symptom.route)}`;
+  const shown = selectCountedResponses(reported, (each) => toShareOfRequests(each, countSymptom(each, symptom)));
+  // A gRPC server counts a call as `Canceled` when its client's deadline passes.
+  const state = isAbandonedStatus(status)
+    ? `the canary is slow${where} and misses its clients' deadline (${status})`
+    : `the canary returns ${status}${where} where stable succeeds`;
+  return `${state}. Share of all requests: ${formatFailureRates(shown)}`;
 };
 
 /** The report names the narrowest test that has this share of the largest excess. */
@@ -129,7 +144,8 @@ const MIN_SHARE_OF_EXCESS = 0.75;
 
 /**
  * Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. The
- * score is the mean over all tests, so that a service with many routes has no more false alarms.
+ * score is the mean over all tests, so that a service with many routes has no more false alarms. A test adds 0 to
+ * that mean unless it exceeds the neutral score of 1, and its errors have cost successes.
  */
 export const findClientErrorEvidence = (
   metric: Pick<MetricState, 'responsesByStep' | 'counts' | 'assumedProbeCounts'>,
@@ -146,25 +162,15 @@ export const findClientErrorEvidence = (
     const comparison = { ...compareWithPooledStable(steps, count, settings), symptom };
     if (comparison.evidenceScore > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
   }
-  // Routes come first in the list, and all client errors together last.
   const maxExcess = Math.max(...comparisons.map(({ excess }) => excess));
   const finding = comparisons.find(({ excess }) => excess >= MIN_SHARE_OF_EXCESS * maxExcess);
   if (finding === undefined) return null;
   const { symptom } = finding;
-  const where = symptom.route === null ? '' : ` on ${quoteRouteLabel(symptom.route)}`;
-  const shown = selectCountedResponses(getReportedRouteCounts(metric), (each) =>
-    toShareOfRequests(each, countSymptom(each, symptom)),
-  );
-  const status = findMostFrequentStatus(canary, symptom);
-  // A gRPC server counts a call as `Canceled` when its client's deadline passes.
-  const state = isAbandonedStatus(status)
-    ? `the canary is slow${where} and misses its clients' deadline (${status})`
-    : `the canary returns ${status}${where} where stable succeeds`;
   return {
     signal: 'client-errors',
     evidenceScore: sumBy(comparisons, ({ evidenceScore }) => evidenceScore) / symptoms.length,
     failures: finding.canary.failures,
-    explanation: `${state}. Share of all requests: ${formatFailureRates(shown)}`,
+    explanation: describeClientErrors(symptom, findMostFrequentStatus(canary, symptom), getReportedRouteCounts(metric)),
     symptom,
   };
 };

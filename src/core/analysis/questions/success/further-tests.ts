@@ -37,8 +37,10 @@ export interface HistoryCounts {
   readonly minFailures: number;
 }
 
-/** The requests of this rollout alone must have this score, so that the history is never the whole evidence. */
-const MIN_SCORE_WITHOUT_HISTORY = 1.5;
+/** The requests of this rollout alone must have these scores, so that the history is never the whole evidence. */
+const MIN_SCORE_WITHOUT_HISTORY = { toHold: 1, toFail: 1.5 } as const;
+/** An error metric has a single sequential test, whose failed requests a recheck counts. */
+const ERROR_STREAM_INDEX = 0;
 
 /**
  * Holds or fails a canary that fails more often than stable does in this rollout and its history together. With little
@@ -52,13 +54,13 @@ export const answerAgainstHistory = (counts: HistoryCounts, progress: StepProgre
   const [canary, stable] = [evidence.subject, addRequestCounts(history, evidence.reference)];
   const evidenceScore = FURTHER_TEST_WEIGHT * scoreTotals(canary, stable, settings);
   const scoreWithoutHistory = computeEvidenceScore(evidence, settings);
-  if (evidenceScore < progress.holdOdds || scoreWithoutHistory < 1) return null;
+  if (evidenceScore < progress.holdOdds || scoreWithoutHistory < MIN_SCORE_WITHOUT_HISTORY.toHold) return null;
 
   const past = `In the ${formatDuration(counts.historyMs)} before the rollout, stable failed ${formatRate(history.failures, history.requests)}`;
   const explanation = `${counts.ratesText}. ${past}. ${formatScore(evidenceScore, progress)}`;
   const isConclusive =
     evidenceScore >= progress.rollbackOdds &&
-    scoreWithoutHistory >= MIN_SCORE_WITHOUT_HISTORY &&
+    scoreWithoutHistory >= MIN_SCORE_WITHOUT_HISTORY.toFail &&
     canary.failures >= counts.minFailures;
   // The main comparison needs no recheck, so it has until the end of the step.
   if (!isConclusive || !progress.isOver) {
@@ -67,7 +69,8 @@ export const answerAgainstHistory = (counts: HistoryCounts, progress: StepProgre
   }
   // If the new version is not the cause, the whole service fails as often as the canary has.
   const levels = { degradedLevel: computeFailureRatio(canary), healthyLevel: computeFailureRatio(stable) };
-  const recheckCause = { signal: 'errors', countKind: toStreamCountName(0), route: null, ...levels } as const;
+  const countKind = toStreamCountName(ERROR_STREAM_INDEX);
+  const recheckCause = { signal: 'errors', countKind, route: null, ...levels } as const;
   return { kind: 'failed', evidenceScore, explanation, recheckCause };
 };
 
@@ -76,11 +79,15 @@ const UNCOUNTED_ERROR_TOLERANCE = 2;
 
 export interface ErrorLimits {
   readonly minFailures: number;
+  /** The error rate that the team accepts whatever stable does, or null if it has set none. */
   readonly floor: number | null;
   readonly dispersion: number;
 }
 
-/** Compares the 5xx responses that the team's `failures` selector misses. */
+/**
+ * Holds or fails a canary with clearly more of the 5xx responses that the team's `failures` selector misses. Here, each
+ * version's `failures` count is the number of those responses.
+ */
 export const answerUncountedErrors = (
   { canary, stable }: CountsByVersion,
   { minFailures, floor, dispersion }: ErrorLimits,

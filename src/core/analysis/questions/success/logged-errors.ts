@@ -38,6 +38,7 @@ const HOLD_AFTER_RISE_MS: Ms = 30_000;
 const MIN_LINES_OF_BUSY_STABLE = 20;
 
 type CountsByVersion = Readonly<Record<VersionRole, LogCounts>>;
+type PodLogs = Readonly<Record<VersionRole, VersionLogCounts>>;
 
 const NO_LOG_COUNTS: LogCounts = { errors: 0, otherLines: 0, coveredPodMs: 0 };
 const NO_COUNTS_BY_VERSION: CountsByVersion = { canary: NO_LOG_COUNTS, stable: NO_LOG_COUNTS };
@@ -65,8 +66,11 @@ export interface LogsContext {
   readonly hasReachedMaxHold: boolean;
 }
 
+/** Each read's bursts are scaled down before the test, so it needs no dispersion factor. */
+const NO_DISPERSION = 1;
+
 const buildTestSettings = ({ stepCount }: LogsContext): EvidenceSettings =>
-  buildSimpleSettings(TOLERANCE, 1, stepCount);
+  buildSimpleSettings(TOLERANCE, NO_DISPERSION, stepCount);
 
 export const getStepLogCounts = (state: LogsState, step: number): CountsByVersion =>
   state.stepIndex === step ? state.step : NO_COUNTS_BY_VERSION;
@@ -93,7 +97,26 @@ const addLogCounts = (a: CountsByVersion, b: CountsByVersion): CountsByVersion =
 const computeCanaryPodLoad = (canaryPods: number, stablePods: number, { trafficShare }: LogsContext): number =>
   trafficShare === null ? 1 : Math.max(1, trafficShare / canaryPods / ((1 - trafficShare) / stablePods));
 
-/** Adds one read to the counts and the evidence. A read without pods of both versions adds nothing. */
+/** Returns the evidence after one more read, which covered `ms` of each pod's log. */
+const addReadToEvidence = ({ evidence }: LogsState, { canary, stable }: PodLogs, ms: Ms, context: LogsContext) => {
+  // A partly read log's errors were extrapolated by `1 / coverage`. Undoing that keeps one from counting as several.
+  const divisor = Math.max(
+    1,
+    ...[...canary.pods, ...stable.pods].flatMap((pod) => [pod.errors / MAX_ERRORS_PER_POD_AND_READ, 1 / pod.coverage]),
+  );
+  // The test compares each version's share of the errors with its share of `requests`. Logs have none, so the pod time
+  // that was read takes their place, weighted by each pod's load.
+  const load = computeCanaryPodLoad(canary.readyPods, stable.readyPods, context);
+  const [ofCanary, ofStable] = [sumPodLogCounts(canary, ms), sumPodLogCounts(stable, ms)];
+  const subject = { requests: ofCanary.coveredPodMs * load, failures: ofCanary.errors / divisor };
+  const reference = { requests: ofStable.coveredPodMs, failures: ofStable.errors / divisor };
+  return updateEvidence(evidence, { step: context.step, subject, reference }, buildTestSettings(context));
+};
+
+/**
+ * Adds one read to the counts and the evidence. A read without pods of both versions adds nothing. A failed read
+ * records since when reads have failed, and clears the `cursors`, which mark the newest lines of the last read.
+ */
 export const addLogsReading = (before: LogsState, reading: LogsReading, context: LogsContext): LogsState => {
   const state = { ...before, readAt: reading.to, readCount: before.readCount + 1 };
   if (reading.kind === 'unreadable')
@@ -104,21 +127,8 @@ export const addLogsReading = (before: LogsState, reading: LogsReading, context:
   if (canary.pods.length === 0 || stable.pods.length === 0 || ms <= 0) return readState;
 
   const counts = { canary: sumPodLogCounts(canary, ms), stable: sumPodLogCounts(stable, ms) };
-  // A partly read log's errors were extrapolated by `1 / coverage`. Undoing that keeps one from counting as several.
-  const divisor = Math.max(
-    1,
-    ...[...canary.pods, ...stable.pods].flatMap((pod) => [pod.errors / MAX_ERRORS_PER_POD_AND_READ, 1 / pod.coverage]),
-  );
-  // The test compares each version's share of the errors with its share of `requests`. Logs have none, so the pod time
-  // that was read takes their place, weighted by each pod's load.
-  const load = computeCanaryPodLoad(canary.readyPods, stable.readyPods, context);
-  const subject = { requests: counts.canary.coveredPodMs * load, failures: counts.canary.errors / divisor };
-  const reference = { requests: counts.stable.coveredPodMs, failures: counts.stable.errors / divisor };
-  const evidence = updateEvidence(
-    before.evidence,
-    { step: context.step, subject, reference },
-    buildTestSettings(context),
-  );
+  const evidence = addReadToEvidence(before, reading.countsByVersion, ms, context);
+  // A rise prolongs a hold, which only new errors of the canary may do.
   const hasRisen =
     counts.canary.errors > 0 && computeLogsScore(evidence, context) > computeLogsScore(before.evidence, context);
   return {
@@ -145,7 +155,10 @@ const formatLogErrorRate = (counts: LogCounts): string =>
 export const formatLogErrorRates = ({ canary, stable }: CountsByVersion): string =>
   `canary ${formatLogErrorRate(canary)}, stable ${formatLogErrorRate(stable)} per pod`;
 
-/** Returns the verdict on the logs. A rollback needs the weighted score, while a hold needs only the test's own. */
+/**
+ * Returns the verdict on the logs. It is `failed` by the weighted score, `pending` while logs are missing, and `held`
+ * while the test's own score is suspect and rising. A silent canary has shown nothing, so it is `ignored`, not passed.
+ */
 export const computeLogsVerdict = (state: LogsState, context: LogsContext): MetricVerdict => {
   const ownScore = computeLogsScore(state.evidence, context);
   const evidenceScore = LOGS_WEIGHT * ownScore;

@@ -21,10 +21,11 @@ const NOT_ANALYSED_TEXT = 'not analysed, because a cohort is not a random sample
 
 /**
  * Analyses a metric while the canary serves an A/B test's cohort. A cohort behaves differently from other users
- * whatever the version, so the metric fails only if most of the cohort's requests fail.
+ * whatever the version, so an error metric fails only if most of the cohort's requests fail. Any other verdict is
+ * `ignored`, and a full batch that has not failed it is emptied for the next one.
  */
 export const analyseMatchStep = (spec: PlannedMetric | undefined, metric: MetricState): MetricState => {
-  // The sequential test does not run in this step, so its `pending` counts collect the current batch.
+  // An error metric has one sequential test. It does not run in this step, so its `pending` counts collect the batch.
   const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
   const ignored = { ...metric, verdict: buildVerdict('ignored', NOT_ANALYSED_TEXT) };
   if (spec?.kind !== 'counted' || canary === null || stable === null) return ignored;
