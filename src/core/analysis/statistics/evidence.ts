@@ -89,8 +89,9 @@ const clampToValidCount = (count: number): number =>
   Number.isFinite(count) ? Math.min(Math.max(0, count), Number.MAX_SAFE_INTEGER) : 0;
 
 /**
- * Adds one observation to the evidence. Observations at the same traffic share can be split or merged freely, because
- * only their sums matter.
+ * Adds one observation to every test that has started, including a new one if it is the first of its step. The subject
+ * is compared with `referenceUpperLimit` if that is set, and otherwise with the reference's counts. Observations at the
+ * same traffic share can be split or merged freely, because only their sums matter.
  */
 export const updateEvidence = (
   evidence: Evidence,
@@ -111,7 +112,8 @@ export const updateEvidence = (
     referenceCounts: addRequestCounts(start.referenceCounts, reference),
     riskDifference: addRiskDifference(added.riskDifference, start.riskDifference),
   }));
-  // The tests against a user's limit are stored in one list, with one block of log ratios for each start.
+  // The tests against a user's limit are stored in one list, with one block of log ratios for each start. Every
+  // start gets the same new block, and the list grows by one block when a test starts.
   const updateLimitTests = (logs: readonly number[], limit: number | null): readonly number[] => {
     if (limit === null) return [];
     const block = computeOneSampleLogRatios(subject, limit, settings.dispersion);
@@ -279,9 +281,9 @@ export const computeEvidenceOfExceedingCeiling = ({ ceilingLogRatios }: Evidence
   Math.min(combinePerStepScores(splitLogRatiosByStep(ceilingLogRatios), steps), MAX_EVIDENCE_SCORE);
 
 /**
- * Returns the test whose counts best show a finding, or null before the first observation. If the first failure came
- * after the first step, that is the test that starts in its step. Otherwise it is the test that adds most to the score.
- * `against` selects the comparison with the other version or with the user's `ceiling`.
+ * Returns the test whose counts a verdict shows, or null before the first observation. If the first failure came after
+ * the first step, that is the test that starts in its step, because the clean steps would dilute the shown rate.
+ * Otherwise it is the test that adds most to the score `against` the other version or the user's `ceiling`.
  */
 export const findStepWithStrongestEvidence = (
   evidence: Evidence,

@@ -1,6 +1,6 @@
 // Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
-import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import type { Evidence, EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
@@ -22,6 +22,8 @@ import { getRecurringIncidentMs } from '../service/recurring-incidents.ts';
 import {
   addRequestCounts,
   computeFailureRatioUpperLimit,
+  type EvidenceObservation,
+  type EvidenceSettings,
   NO_EVIDENCE,
   updateEvidence,
   ZERO_COUNTS,
@@ -67,9 +69,9 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState => 
 };
 
 /**
- * Prepares a metric's state for saving, by dropping the recent scrapes that are kept for time alignment. Evidence from
- * incomplete scrapes becomes final. Counts that still wait for a scrape of the other version are saved as pending, and
- * compared with that version's next requests.
+ * Returns a metric's state without three fields that are never saved: the recent scrapes, the share measurement and the
+ * pod history. Provisional evidence so becomes final. Scrapes that the other version has no counts for yet are not in
+ * the evidence, so they are kept as pending, and compared with that version's next requests.
  */
 export const withoutRecentScrapes = (current: MetricState): MetricState => {
   const { recentScrapes, shareMeasurement: _share, podHistory: _history, ...metric } = current;
@@ -87,7 +89,10 @@ export const withReplacedPods = (metric: MetricState): MetricState => {
   return { ...metric, podAges: undefined, podHistory: undefined, recentScrapes: { ...NO_RECENT_READINGS, readings } };
 };
 
-/** Restarts the evidence after a passed trickle. Among so few requests, a pod's first failures would weigh too much. */
+/**
+ * Restarts the evidence after a passed trickle. Among so few requests, a pod's first failures would weigh too much. The
+ * totals still count them. Recent scrapes stay for aligning later ones, but none of them waits to become evidence.
+ */
 export const withoutTrickleFailures = (metric: MetricState): MetricState => {
   const streams = metric.streams.map((stream) => ({ ...stream, evidence: NO_EVIDENCE }));
   const recentScrapes = metric.recentScrapes && { ...NO_RECENT_READINGS, readings: metric.recentScrapes.readings };
@@ -102,9 +107,9 @@ export interface ScrapedReadings {
 }
 
 /**
- * Returns the metric with one poll's scrapes added to its evidence, its pod history and its recent scrapes. Each scrape
- * of the subject is compared with the other version's counts over the same time. The caller must first remove the
- * previous poll's provisional evidence from `metric`, with `withoutProvisionalEvidence`.
+ * Returns the metric with one poll's scrapes added to its evidence, its pod history and its recent scrapes. While both
+ * versions have users, each scrape of the subject is compared with the other version's counts over the same time.
+ * Otherwise each new scrape is added alone. The caller must first apply `withoutProvisionalEvidence` to `metric`.
  */
 export const compareCanaryAndStableScrapes = (
   rollout: Rollout,
@@ -124,35 +129,56 @@ export const compareCanaryAndStableScrapes = (
   const withPossibleUsers = (reading: ScrapeReading): ScrapeReading =>
     mayProbesBeUsers ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
 
-  // A sick pod of stable is no standard for the canary.
+  // A sick pod of stable is no standard for the canary. Once stable itself is under test, no pod is left out.
   const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
   const sickPodName = subject === 'canary' ? withSickPod.sickPod?.name : undefined;
   const referenceReadings = readings[other].filter(({ pod }) => pod !== sickPodName).map(withPossibleUsers);
-  const sickPodCount = referenceReadings.length < readings[other].length ? 1 : 0;
 
-  // The age of its pod decides how much of a scrape is excused as warm-up.
-  const subjectReadings = scraped[subject].readings.map(withPossibleUsers);
-  const { podAges, agedReadings } = trackPodAges(rollout, metric, subjectReadings);
-  const podHistory = updatePodHistory(spec, withSickPod, agedReadings, referenceReadings);
-  const updated = { ...withSickPod, podAges, podHistory };
-  const newReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
-  const stepIndex = getEvidenceStepIndex(rollout, subject);
-  const unpairedReadings = [...before.openReadings, ...newReadings.map((reading) => ({ ...reading, stepIndex }))];
+  const subjectScrapes = scraped[subject].readings.map(withPossibleUsers);
+  const { updated, newReadings } = recordSubjectScrapes(rollout, spec, withSickPod, subjectScrapes, referenceReadings);
+  const unpairedReadings = [...before.openReadings, ...newReadings];
 
-  // Scrapes are only aligned in time if both versions have users, and their requests are evidence.
-  const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
-  if (isOneSided || isOnlyCounting(rollout)) {
+  if (!shouldAlignScrapes(rollout, spec, subject)) {
+    // Each scrape is added whole, so only the new ones count. `referenceReadings` also holds those of earlier polls.
     const pairs = toOneSidedPairs(unpairedReadings, scraped[other].readings.map(withPossibleUsers));
     const recentScrapes = dropExpiredScrapes(rollout, { ...NO_RECENT_READINGS, readings });
     return { ...addScrapePairsToEvidence(rollout, spec, updated, pairs), recentScrapes };
   }
+  const isSickPodLeftOut = referenceReadings.length < readings[other].length;
   const aligned = alignCanaryAndStableScrapes(unpairedReadings, {
     testedReadings: readings[subject],
     referenceReadings,
-    referenceTargetCount: scraped[other].targetCount - sickPodCount,
+    referenceTargetCount: scraped[other].targetCount - (isSickPodLeftOut ? 1 : 0),
+    // For a metrics provider that counts in time buckets, each bucket is a scrape.
     scrapeMs: spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs,
   });
   return addAlignedScrapesToEvidence(rollout, spec, updated, aligned, readings);
+};
+
+/**
+ * Adds the subject's new scrapes to its pods' ages and history. Also returns them as they count for the evidence: with
+ * their step, and with the warm-up that their pods' age excuses.
+ */
+const recordSubjectScrapes = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  metric: MetricState,
+  scrapes: readonly ScrapeReading[],
+  referenceReadings: readonly ScrapeReading[],
+): { readonly updated: MetricState; readonly newReadings: readonly OpenReading[] } => {
+  const { podAges, agedReadings } = trackPodAges(rollout, metric, scrapes);
+  const podHistory = updatePodHistory(spec, metric, agedReadings, referenceReadings);
+  const stepIndex = getEvidenceStepIndex(rollout, getVersionUnderTest(rollout));
+  const excusedReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
+  const newReadings = excusedReadings.map((reading) => ({ ...reading, stepIndex }));
+  return { updated: { ...metric, podAges, podHistory }, newReadings };
+};
+
+/** True if both versions have users, and their requests are evidence. */
+const shouldAlignScrapes = (rollout: Rollout, spec: PlannedCounter, subject: VersionRole): boolean => {
+  const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
+  const isBeforeSelectorSwitch = isVersionWithoutUsers(rollout, spec, subject);
+  return !hasAllTraffic && !isBeforeSelectorSwitch && !isOnlyCounting(rollout);
 };
 
 /** True during a rollback and for an A/B test's cohort. Their requests are counted, but are no evidence. */
@@ -176,13 +202,19 @@ const addAlignedScrapesToEvidence = (
   return { ...addScrapePairsToEvidence(rollout, spec, withSettledPairs, provisionalPairs), recentScrapes };
 };
 
-/** Makes a pair of each scrape alone. The reference's come first, so that the subject's need not wait for them. */
+/** `totalReferenceRequests` predicts the subject's requests in the same time, which a scrape alone cannot do. */
+const EMPTY_PAIR = { subject: { requests: 0, failures: [], counts: {} }, reference: null, totalReferenceRequests: 0 };
+
+/**
+ * Makes a pair of each scrape alone, with the other side empty. The reference's counts only enter the evidence with a
+ * scrape of the subject, so they come first. They would otherwise stay pending until the next poll.
+ */
 const toOneSidedPairs = (subject: readonly OpenReading[], reference: readonly ScrapeReading[]): ReadingPair[] => {
-  const emptyPair = { subject: { requests: 0, failures: [], counts: {} }, reference: null, totalReferenceRequests: 0 };
+  // Only the subject's scrapes record their step, so the reference's borrow the latest. Without any, it is the first.
   const stepIndex = subject.at(-1)?.stepIndex ?? 0;
   return [
-    ...reference.map((scrape) => ({ ...emptyPair, stepIndex, to: scrape.to, reference: scrape })),
-    ...subject.map((scrape) => ({ ...emptyPair, stepIndex: scrape.stepIndex, to: scrape.to, subject: scrape })),
+    ...reference.map((scrape) => ({ ...EMPTY_PAIR, stepIndex, to: scrape.to, reference: scrape })),
+    ...subject.map((scrape) => ({ ...EMPTY_PAIR, stepIndex: scrape.stepIndex, to: scrape.to, subject: scrape })),
   ];
 };
 
@@ -211,7 +243,7 @@ const addScrapePairsToEvidence = (
   if (spec.kind === 'latency') {
     const referenceHistory = metric.counts?.[getOtherVersion(subject)] ?? {};
     const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, referenceHistory);
-    // Pods that are getting faster will not stay as slow as they have been.
+    // `settledCounts` shows how slow the pods will stay, so it starts again as long as they are getting faster.
     const isImproving = measureNewPods(metric)?.trend === 'improving';
     return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
   }
@@ -248,13 +280,12 @@ const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: 
   pending: { ...stream.pending, [version]: addRequestCounts(stream.pending[version] ?? ZERO_COUNTS, counts) },
 });
 
-/** After the promotion, traffic returns to stable in two analysed steps. */
+/** The updated stable is analysed in two steps: while it shares the traffic with the canary, and with all of it. */
 const RETURN_STEPS = 2;
 
 /**
- * Moves a stream's pending counts into its evidence. They wait until the other version has had a request, unless the
- * plan sends it no traffic. In that case its earlier counts are the standard: its totals after a switch of the
- * Service's selector, and otherwise the upper limit of its failure ratio.
+ * Moves both versions' pending counts into a stream's evidence, as one observation. Returns the stream unchanged if the
+ * subject has none, or if they must wait for a request of the other version.
  */
 const addPendingCountsToEvidence = (
   rollout: Rollout,
@@ -263,27 +294,41 @@ const addPendingCountsToEvidence = (
   step: number,
 ): EvidenceStream => {
   const subject = getVersionUnderTest(rollout);
-  const other = getOtherVersion(subject);
   const subjectCounts = stream.pending[subject];
-  const referenceCounts = stream.pending[other] ?? ZERO_COUNTS;
-  const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
-  if (subjectCounts === null || (referenceCounts.requests === 0 && !hasAllTraffic)) return stream;
+  if (subjectCounts === null) return stream;
+  const referenceCounts = stream.pending[getOtherVersion(subject)] ?? ZERO_COUNTS;
+  const isWaitingForReference = referenceCounts.requests === 0 && !isOtherVersionWithoutTraffic(rollout, subject);
+  if (isWaitingForReference) return stream;
 
   // The evidence so far was divided by an earlier estimate of the dispersion, so it is rescaled first.
   const plannedCalibration = getMetricCalibration(rollout.plan.analysis, spec.name);
   const rescaledStream = applyLatestDispersionEstimate(stream, plannedCalibration);
   const calibration = withLearnedDispersion(plannedCalibration, rescaledStream);
   const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.latencyBound);
-  const referenceUpperLimit = hasAllTraffic
-    ? computeFailureRatioUpperLimit(stream.total[other], calibration.dispersion)
-    : null;
-  const observation = { step, subject: subjectCounts, reference: referenceCounts, referenceUpperLimit };
-  const evidence = isVersionWithoutUsers(rollout, spec, other)
-    ? compareWithStableBaseline(rescaledStream, observation, settings)
-    : updateEvidence(rescaledStream.evidence, observation, settings);
+
+  const observation = { step, subject: subjectCounts, reference: referenceCounts };
+  const evidence = addObservation(rollout, spec, rescaledStream, observation, settings);
   const { stable, canary } = stream.pending;
   const pending = { stable: carryOverExcessFailures(stable), canary: carryOverExcessFailures(canary) };
   return { ...rescaledStream, pending, evidence };
+};
+
+/** Returns a stream's evidence with one more observation. A version without traffic is known by its earlier totals. */
+const addObservation = (
+  rollout: Rollout,
+  spec: PlannedCounter,
+  stream: EvidenceStream,
+  observation: EvidenceObservation,
+  settings: EvidenceSettings,
+): Evidence => {
+  const subject = getVersionUnderTest(rollout);
+  const other = getOtherVersion(subject);
+  // Before a switch of the Service's selector, stable is counted too briefly for a useful upper limit.
+  const isAfterSelectorSwitch = isVersionWithoutUsers(rollout, spec, other);
+  if (isAfterSelectorSwitch) return compareWithStableBaseline(stream, observation, settings);
+  if (!isOtherVersionWithoutTraffic(rollout, subject)) return updateEvidence(stream.evidence, observation, settings);
+  const referenceUpperLimit = computeFailureRatioUpperLimit(stream.total[other], settings.dispersion);
+  return updateEvidence(stream.evidence, { ...observation, referenceUpperLimit }, settings);
 };
 
 /**
@@ -307,13 +352,14 @@ export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): num
   subject === 'canary' ? plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) : RETURN_STEPS;
 
 /**
- * Returns the index of the step that new evidence belongs to. While the canary scales up for the next step, this is
- * still the step of the current weight. Full load counts as a step after the last one.
+ * Returns the index of the step that new evidence belongs to. The canary's full load counts as a step after the last
+ * one, and the updated stable has its own `RETURN_STEPS`.
  */
 export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): number => {
   const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
   if (subject === 'stable') return hasAllTraffic ? RETURN_STEPS - 1 : 0;
   if (hasAllTraffic && isCanaryAnalysedAtFullLoad(rollout.plan)) return rollout.plan.steps.length;
+  // While the canary scales up, `rollout.step` is ahead of the weight. Before any step has started, the index is 0.
   const lastStartedStep = rollout.record.steps.length - 1;
   return Math.max(0, Math.min(rollout.step, lastStartedStep));
 };

@@ -16,22 +16,23 @@ const MAX_INTERPOLATED_BUCKET_RATIO = 2.6;
 /**
  * Formats a quantile, where a `rank` of 0.99 is the p99. It is interpolated as `histogram_quantile` does, as in "180
  * ms". In the first and last bucket only one end is known, which gives "under 5 ms" or "over 500 ms". In a wide bucket,
- * an estimate could be several times too high, so the result is a range such as "100–300 ms".
+ * an estimate could be several times too high, so the result is a range such as "100–300 ms". The counts must
+ * have buckets.
  */
 const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: number): string => {
-  const slowerRequests = (1 - rank) * sumOverRoutes(counts, REQUESTS_KEY);
+  const requestsAboveQuantile = (1 - rank) * sumOverRoutes(counts, REQUESTS_KEY);
   const bounds = listCountedBounds(counts).map((bound) => ({
     bound: bound * unitMs,
     above: sumOverRoutes(counts, toSlowCountKey(bound)),
   }));
-  const index = bounds.findIndex(({ above }) => above <= slowerRequests);
+  const index = bounds.findIndex(({ above }) => above <= requestsAboveQuantile);
   const upper = bounds[index];
-  if (upper === undefined) return `over ${formatNumber(bounds.at(-1)?.bound ?? 0, 'ms')}`;
+  if (upper === undefined) return `over ${formatNumber(Math.max(...bounds.map(({ bound }) => bound)), 'ms')}`;
   const lower = bounds[index - 1];
   if (lower === undefined) return `under ${formatNumber(upper.bound, 'ms')}`;
   if (upper.bound > MAX_INTERPOLATED_BUCKET_RATIO * lower.bound)
     return `${formatNumber(lower.bound, '')}–${formatNumber(upper.bound, 'ms')}`;
-  const fraction = (lower.above - slowerRequests) / (lower.above - upper.above);
+  const fraction = (lower.above - requestsAboveQuantile) / (lower.above - upper.above);
   return formatNumber(Number((lower.bound + fraction * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
 };
 
@@ -59,13 +60,15 @@ export const formatMeanLatency = (spec: PlannedLatency, counts: RouteCounts): st
 };
 
 /**
- * Counts the canary's requests above the first bound that is at least twice the bound of stable's p99. Returns 0 if
- * they are at most 1% of its requests, and so too few to be its p99.
+ * Counts the requests that put the canary's p99 far above stable's, for the report. They are those above the first
+ * bound that is at least twice the bound of stable's p99. Returns 0 if there is no such bound, or if they are too few
+ * to be the canary's p99. A fractional count is rounded up.
  */
 export const countLatencyOutliers = ({ canary, stable }: Readonly<Record<VersionRole, RouteCounts>>): number => {
   const countAbove = (counts: RouteCounts, bound: number): number => sumOverRoutes(counts, toSlowCountKey(bound));
   const isP99Within = (counts: RouteCounts, bound: number): boolean =>
     countAbove(counts, bound) <= 0.01 * sumOverRoutes(counts, REQUESTS_KEY);
+  // If stable's p99 is beyond its last bound, no request can be shown to be far above it.
   const stableBound = listCountedBounds(stable).find((bound) => isP99Within(stable, bound)) ?? Infinity;
   const outlierBound = listCountedBounds(canary).find((bound) => bound >= 2 * stableBound);
   if (outlierBound === undefined || isP99Within(canary, outlierBound)) return 0;

@@ -39,6 +39,9 @@ export const VARIANCE_KEYS = { sum: 'middles', squares: 'squares' } as const;
 export const REFERENCE_VARIANCE_WEIGHT_KEY = 'inexact';
 export const toReferenceVersionCountKey = (countName: string): string => `reference:${countName}`;
 
+/** The route of counts that have none, because the series lack a route label or `mergeRoutes` has removed it. */
+const MERGED_ROUTE = '';
+
 /** After this time, the requests in the `decayedCounts` latency profile have half their weight. */
 const HALF_LIFE_MS: Ms = 15_000;
 /**
@@ -71,7 +74,7 @@ const NO_PROFILES: LatencyProfiles = {
 /**
  * Returns sums over one route's requests, in the histogram's unit. The sums of midpoints and of their squares give the
  * variance, with each request placed in the middle of its bucket. `sum` is the total latency: the histogram's `_sum`,
- * or else the sum of midpoints.
+ * or else the sum of midpoints. A sum is 0 if the histogram lacks the series for it.
  */
 const estimateLatencyMoments = (counts: RouteCounts, route: string) => {
   const reportedSum = counts[toCountKey(LATENCY_SUM_KEY, route)];
@@ -91,7 +94,8 @@ const estimateLatencyMoments = (counts: RouteCounts, route: string) => {
     lowerBound = bound;
     slowerRequests = requestsAboveBound;
   }
-  // The last bucket has no middle. Its requests share the rest of `_sum`, and take at least twice its lower bound.
+  // The last bucket has no middle, so its requests share the rest of `_sum`. They are assumed to take at least twice
+  // the last bound, which overstates those just above it. Without `_sum` there is no rest, and that minimum applies.
   const remainderPerRequest = slowerRequests > 0 ? ((reportedSum ?? 0) - sumOfMidpoints) / slowerRequests : 0;
   const lastBucketLatency = Math.max(2 * lowerBound, remainderPerRequest);
   sumOfMidpoints += slowerRequests * lastBucketLatency;
@@ -109,7 +113,7 @@ const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCoun
   };
   // These keys have no route, so that adding the profiles of all routes gives one count for each bound.
   for (const bound of listCountedBounds(counts))
-    profile[toCountKey(toSlowCountKey(bound), '')] = getRouteCount(counts, toSlowCountKey(bound), route);
+    profile[toCountKey(toSlowCountKey(bound), MERGED_ROUTE)] = getRouteCount(counts, toSlowCountKey(bound), route);
   return profile;
 };
 
@@ -132,8 +136,9 @@ const buildPairedRouteProfile = (subject: RouteCounts, reference: RouteCounts, r
 };
 
 /**
- * Builds both versions' latency sums, route by route. A route that only one version has is ignored. If that affects
- * most requests, the routes are assumed to be renamed, and are merged and compared as one.
+ * Builds both versions' latency sums, route by route. The other version's come from the same time (`reference`), or
+ * else from its whole `history`. A route with too few requests in both is ignored. If that affects most requests, the
+ * routes are assumed to be renamed, and are merged and compared as one.
  */
 const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts, history: RouteCounts): RouteCounts => {
   const routes = listCountedRoutes(subject);
@@ -146,8 +151,10 @@ const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts,
     pairedRequests += getRouteCount(subject, REQUESTS_KEY, route);
   }
   const requests = sumOverRoutes(subject, REQUESTS_KEY);
+  // A scrape with only a few requests cannot show a renaming.
   const areMostUnpaired = requests >= MIN_ROUTE_REQUESTS && pairedRequests < requests / 2;
-  if (areMostUnpaired && routes.some((route) => route !== ''))
+  const hasNamedRoutes = routes.some((route) => route !== MERGED_ROUTE);
+  if (areMostUnpaired && hasNamedRoutes)
     return buildPairedLatencyProfile(mergeRoutes([subject]), mergeRoutes([reference]), mergeRoutes([history]));
   return addRouteCounts(profiles);
 };
@@ -166,8 +173,10 @@ export const updateLatencyProfiles = (
   for (const { subject, reference, to } of pairs) {
     const profile = {
       ...buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history),
-      [toCountKey(WARM_UP_KEY, '')]: getRouteCount(subject.counts, WARM_UP_KEY, ''),
+      // The latency that is excused as warm-up is kept in the profile, so that it decays with the requests it excuses.
+      [toCountKey(WARM_UP_KEY, MERGED_ROUTE)]: getRouteCount(subject.counts, WARM_UP_KEY, MERGED_ROUTE),
     };
+    // Pods are scraped at different times, so a pair can end before the last one did.
     const elapsedMs = Math.max(0, to - updatedAt);
     decayedCounts = addRouteCounts([scaleRouteCounts(decayedCounts, 0.5 ** (elapsedMs / HALF_LIFE_MS)), profile]);
     settledCounts = addRouteCounts([decaySettledProfile(settledCounts, elapsedMs), profile]);
@@ -203,7 +212,7 @@ const findMeanLatency = (sources: readonly RouteCounts[], route: string): number
  * With an overall mean of 100 ms, 10 requests of 150 ms on a route whose mean is 50 ms give 10 and 30.
  */
 export const createLatencyRater = (recent: RouteCounts, history: RouteCounts) => {
-  const overallMean = findMeanLatency([mergeRoutes([recent]), mergeRoutes([history])], '');
+  const overallMean = findMeanLatency([mergeRoutes([recent]), mergeRoutes([history])], MERGED_ROUTE);
   if (overallMean === null) return null;
   const getUsualMean = (route: string): number => findMeanLatency([recent, history], route) ?? overallMean;
   return (counts: RouteCounts): Pick<PodPeriod, 'extraLatency' | 'relativeLatency'> => {
@@ -235,13 +244,17 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
   const logOdds: Record<string, number> = {};
   for (const route of listCountedRoutes(profile)) {
     const requests = getRouteCount(profile, REQUESTS_KEY, route);
+    // Counts can be fractional. Every scrape gets the same stake, so one with less than a request is skipped.
+    if (requests < 1) continue;
     const concurrentMean = getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests;
     // If the release renamed its routes, the profile has merged them into the one without a name.
-    const earlier = route === '' ? mergeRoutes([history]) : history;
+    const earlier = route === MERGED_ROUTE ? mergeRoutes([history]) : history;
+    // A route without history gets a mean of 0, so the concurrent one applies.
     const historyMean = sumLatency(earlier, route) / Math.max(1, getRouteCount(earlier, REQUESTS_KEY, route));
     // The higher estimate applies, so that a few fast requests of stable do not set the standard.
     const allowedMean = MEAN_TEST.tolerance * Math.max(concurrentMean, historyMean);
-    if (requests < 1 || !(allowedMean > 0)) continue;
+    const isReferenceLatencyKnown = allowedMean > 0;
+    if (!isReferenceLatencyKnown) continue;
     const ratio = getRouteCount(profile, LATENCY_SUM_KEY, route) / requests / allowedMean;
     const factor = 1 - MEAN_TEST.stake + MEAN_TEST.stake * Math.min(MEAN_TEST.maxRatio, ratio);
     logOdds[toCountKey(MEAN_LOG_ODDS_KEY, route)] = Math.log(factor);

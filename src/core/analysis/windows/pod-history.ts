@@ -20,7 +20,8 @@ const listUnnamedPods = (count: number): readonly string[] =>
 
 /**
  * Adds each new scrape's requests to the age of its pod, and returns each scrape with the ages before it. A scrape that
- * does not name a pod of the version, such as a router's, is divided evenly among one unnamed entry per ready pod.
+ * does not name a pod of the version, such as a router's, is divided evenly among one unnamed entry per ready pod. So
+ * is that of a pod beyond `MAX_TRACKED_PODS`, which keeps the saved state small.
  */
 export const trackPodAges = (
   { plan: { target }, observation }: Pick<Rollout, 'plan' | 'observation'>,
@@ -28,6 +29,7 @@ export const trackPodAges = (
   readings: readonly ScrapeReading[],
 ): Pick<MetricState, 'podAges'> & { readonly agedReadings: readonly AgedReading[] } => {
   const podPrefix = `${versionUnderTest === 'canary' ? target.canaryDeployment : target.deployment}-`;
+  // Without a pod status, the last known count applies. Requests need an entry even if no pod is known to be ready.
   const readyPods = Math.max(1, observation?.[versionUnderTest]?.ready ?? before?.readyPods ?? 1);
 
   const progress = new Map(Object.entries(before?.progressByPod ?? {}));
@@ -69,6 +71,7 @@ const NO_LATENCY = { extraLatency: 0, relativeLatency: 0 };
 /**
  * Returns the pod history with one more period for each scrape and pod. Latency is measured against the other version,
  * whose recent scrapes are `referenceReadings`. Until that version has had enough requests, scrapes wait in `unrated`.
+ * An error metric (`counted`) has no latency to measure, so its scrapes never wait.
  */
 export const updatePodHistory = (
   spec: PlannedCounter,
@@ -79,6 +82,7 @@ export const updatePodHistory = (
   const unrated = [...(podHistory?.unrated ?? []), ...agedReadings.filter(({ reading }) => reading.requests > 0)];
   if (unrated.length === 0) return podHistory;
   const periodsByPod = { ...podHistory?.periodsByPod };
+  // The counts by route need no reference, so they take each scrape when it is new, even if it stays unrated.
   const ownCounts = addRouteCounts([podHistory?.counts ?? {}, ...agedReadings.map(({ reading }) => reading.counts)]);
   const recentReference = addRouteCounts(referenceReadings.map((reading) => reading.counts));
   const referenceHistory = counts?.[getOtherVersion(versionUnderTest)] ?? {};
@@ -92,6 +96,7 @@ export const updatePodHistory = (
       from: reading.from,
       to: reading.to,
       requests: reading.requests / pods.length,
+      // An error metric has one failure count. A latency metric's first is that of the requests above its first bound.
       failures: (reading.failures[0] ?? 0) / pods.length,
       extraLatency: extraLatency / pods.length,
       relativeLatency: relativeLatency / pods.length,

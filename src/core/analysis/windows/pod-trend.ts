@@ -17,7 +17,7 @@ export const MAX_WARM_UP_WAIT_MS: Ms = 120_000;
 const TREND = { ms: 40_000, requests: 100, factor: 0.88 } as const;
 /** Halves end at scrapes, so they are uneven. A pod may have at most this many times the requests of either half. */
 const MAX_WHOLE_TO_HALF_RATIO = 5;
-/** Half a standard error of `logChange` is this over the root of the requests, if latency varies by 2/3 of its mean. */
+/** Half a standard error of `logMargin` is this over the root of the requests, if latency varies by 2/3 of its mean. */
 const MIN_FLAT_MARGIN = 2 / 3;
 /** A pod counts as deleted if its last requests were this long before those of another pod. */
 const MAX_POD_SILENCE_MS: Ms = 120_000;
@@ -59,13 +59,15 @@ export const listRecentPeriods = (metric: Pick<MetricState, 'podHistory'>): read
   listLivePods(metric).flatMap(({ periods }) => splitInHalves(periods).findLast((half) => half.length > 0) ?? []);
 
 interface PodTrend {
-  /** The pod's weight among the others: its requests, or their effective number if `logChange` is known. */
-  readonly requests: number;
+  /** The number of requests that the pod counts for among the others. Uneven halves reduce it if they were compared. */
+  readonly weight: number;
   /** The latency in the faster half, as a multiple of stable's. */
   readonly factor: number;
-  /** The logarithm of the second half's latency over the highest that counts as faster. Null with too little data. */
-  readonly logChange: number | null;
+  /** The result of `computeLogMargin`, which is negative if the pod is getting faster. Null with too little data. */
+  readonly logMargin: number | null;
 }
+
+const getObservedMs = (periods: readonly PodPeriod[]): Ms => (periods.at(-1)?.to ?? 0) - (periods[0]?.from ?? 0);
 
 /** Returns the time at which the average request of these periods was served. */
 const computeMeanRequestTime = (periods: readonly PodPeriod[]): Ms =>
@@ -75,47 +77,59 @@ const computeMeanRequestTime = (periods: readonly PodPeriod[]): Ms =>
 const countEffectiveRequests = (halves: readonly (readonly PodPeriod[])[]): number =>
   4 / sumBy(halves, (half) => 1 / sumPeriods(half, 'requests'));
 
-/**
- * Compares the later half of a pod's requests with the earlier one. `logChange` is negative if the pod is getting
- * faster: after 80 s of even traffic, if the later half's latency is below 0.88² of the earlier one's.
- */
-const measurePodTrend = (periods: readonly PodPeriod[]): PodTrend => {
-  const halves = splitInHalves(periods).filter((half) => half.length > 0);
-  const [earlier = 1, later = earlier] = halves.map(computeRelativeLatency);
-  const factor = Math.min(earlier, later);
-  const requests = sumPeriods(periods, 'requests');
-  const minHalfRequests = Math.max(FIRST_REQUESTS, requests / MAX_WHOLE_TO_HALF_RATIO);
-  const hasTwoHalves = halves.filter((half) => sumPeriods(half, 'requests') >= minHalfRequests).length === 2;
-
-  const observedMs = Math.min(MAX_WARM_UP_WAIT_MS, (periods.at(-1)?.to ?? 0) - (periods[0]?.from ?? 0));
-  // With even traffic the halves lie half of that time apart. After a trickle they are closer, and less fall is due.
-  const [earlierAt = 0, laterAt = 0] = halves.map(computeMeanRequestTime);
-  const spanMs = Math.min(observedMs, 2 * (laterAt - earlierAt));
-  const requiredLogChange = (Math.log(TREND.factor) * spanMs) / TREND.ms;
-  const logChange = Math.log(later / earlier) - requiredLogChange;
-  if (!hasTwoHalves || observedMs < TREND.ms || !Number.isFinite(logChange))
-    return { requests, factor, logChange: null };
-  return { requests: countEffectiveRequests(halves), factor, logChange };
+const canCompareHalves = (periods: readonly PodPeriod[]): boolean => {
+  const minHalfRequests = Math.max(FIRST_REQUESTS, sumPeriods(periods, 'requests') / MAX_WHOLE_TO_HALF_RATIO);
+  const hasTwoHalves = splitInHalves(periods).every((half) => sumPeriods(half, 'requests') >= minHalfRequests);
+  return hasTwoHalves && getObservedMs(periods) >= TREND.ms;
 };
 
-/** Sums the pods' changes, weighted by their requests. The sum is negative if they are getting faster on average. */
-const sumLogChanges = (trends: readonly PodTrend[]): number =>
-  sumBy(trends, ({ requests, logChange }) => requests * (logChange ?? 0));
+/**
+ * Returns by how much a pod misses the fall that `TREND` requires, as a logarithm. After 80 s of even traffic, the
+ * later half's latency must be below 0.88² = 0.77 of the earlier one's. At 0.7, the margin is log(0.7 / 0.77) = -0.1.
+ */
+const computeLogMargin = (periods: readonly PodPeriod[]): number => {
+  const [earlier, later] = splitInHalves(periods);
+  // With even traffic the halves lie half of the observed time apart. After a trickle they are closer, so less is due.
+  const msBetweenHalves = computeMeanRequestTime(later) - computeMeanRequestTime(earlier);
+  // The required fall stops growing after the longest wait for a warm-up.
+  const msToImprove = Math.min(getObservedMs(periods), 2 * msBetweenHalves, MAX_WARM_UP_WAIT_MS);
+  const requiredLogChange = (Math.log(TREND.factor) * msToImprove) / TREND.ms;
+  return Math.log(computeRelativeLatency(later) / computeRelativeLatency(earlier)) - requiredLogChange;
+};
+
+/** Returns how slow a pod is, and whether it is getting faster. The pod must have at least one period. */
+const measurePodTrend = (periods: readonly PodPeriod[]): PodTrend => {
+  const halves = splitInHalves(periods).filter((half) => half.length > 0);
+  const factor = Math.min(...halves.map(computeRelativeLatency));
+  const withoutTrend = { weight: sumPeriods(periods, 'requests'), factor, logMargin: null };
+  if (!canCompareHalves(periods)) return withoutTrend;
+  const logMargin = computeLogMargin(periods);
+  // A half whose latency is 0 has no logarithm.
+  return Number.isFinite(logMargin) ? { weight: countEffectiveRequests(halves), factor, logMargin } : withoutTrend;
+};
+
+/** Sums the pods' weighted margins. The sum is negative if they are getting faster on average. */
+const sumLogMargins = (trends: readonly PodTrend[]): number =>
+  sumBy(trends, ({ weight, logMargin }) => weight * (logMargin ?? 0));
 
 const computeMeanFactor = (trends: readonly PodTrend[]): number =>
-  sumBy(trends, ({ requests, factor }) => requests * factor) / sumBy(trends, ({ requests }) => requests);
+  sumBy(trends, ({ weight, factor }) => weight * factor) / sumBy(trends, ({ weight }) => weight);
 
 /** True if the pods with a `measured` trend, which is not improving, show that the new pods will stay as they are. */
 const isTrendFlat = (measured: readonly PodTrend[], newPodCount: number): boolean => {
+  if (measured.length === 0) return false;
   const factor = computeMeanFactor(measured);
+  // A gross slowdown is not worth the wait for more proof.
   if (factor >= RELEVANT_SLOWDOWN.gross) return true;
-  const requests = sumBy(measured, (trend) => trend.requests);
+  const requests = sumBy(measured, ({ weight }) => weight);
   // Pods that are fast say nothing about younger ones that are slow.
   const speaksForAll = measured.length === newPodCount || factor >= RELEVANT_SLOWDOWN.factor;
-  // Warm-ups tend to be larger than lasting slowdowns, so above twice stable's latency a flat trend needs more proof.
+  // Warm-ups tend to be larger than lasting slowdowns, so a slower pod needs more proof, which errs towards waiting.
+  // Up to twice stable's latency it needs 100 requests, and at three times 225.
   const hasEnoughRequests = requests >= TREND.requests * Math.max(1, (factor / 2) ** 2);
   // Pods that miss the trend by less than half a standard error may well be getting faster. The next scrape tells.
-  const isClear = sumLogChanges(measured) >= MIN_FLAT_MARGIN * Math.sqrt(requests);
+  // Both sides of this comparison of the mean margin are multiplied by `requests`.
+  const isClear = sumLogMargins(measured) >= MIN_FLAT_MARGIN * Math.sqrt(requests);
   return speaksForAll && hasEnoughRequests && isClear;
 };
 
@@ -130,14 +144,16 @@ const isPodNew = ({ name, periods }: LivePod, podAges: MetricState['podAges']): 
 export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
   const newPods = listLivePods(metric).filter((pod) => isPodNew(pod, metric.podAges));
   if (newPods.length === 0) {
-    // A pod has no periods until the other version has had enough requests to compare it with.
+    // A pod has no periods until the other version has had enough requests to compare it with. Until then, it
+    // counts as being as fast as that version.
     const isWaitingForReference = (metric.podHistory?.unrated.length ?? 0) > 0;
     return isWaitingForReference ? { trend: 'unknown', factor: 1 } : null;
   }
 
   const trends = newPods.map(({ periods }) => measurePodTrend(periods));
-  const measured = trends.filter(({ logChange }) => logChange !== null);
-  if (sumLogChanges(measured) < 0) return { trend: 'improving', factor: computeMeanFactor(trends) };
+  const measured = trends.filter(({ logMargin }) => logMargin !== null);
+  if (sumLogMargins(measured) < 0) return { trend: 'improving', factor: computeMeanFactor(trends) };
+  // A flat trend's factor is the slowness that stays, which pods without a trend cannot show yet.
   if (isTrendFlat(measured, trends.length)) return { trend: 'flat', factor: computeMeanFactor(measured) };
   return { trend: 'unknown', factor: computeMeanFactor(trends) };
 };
@@ -148,7 +164,10 @@ const measureFirstRequests = (periods: readonly PodPeriod[], requests: number): 
   return last === -1 ? Number.POSITIVE_INFINITY : computeRelativeLatency(periods.slice(0, last + 1));
 };
 
-/** True if a pod's fastest run is within the tolerated slowdown, and its start was relevantly slower than that run. */
+/**
+ * True if some pod has had a run of `WARM_RUN_REQUESTS` consecutive requests within the tolerated slowdown, and its
+ * start was relevantly slower than its fastest run. A pod with fewer requests has no run, and so has not warmed up.
+ */
 export const hasPodWarmedUp = (metric: Pick<MetricState, 'podHistory'>): boolean =>
   listLivePods(metric).some(({ periods }) => {
     const fastestRun = Math.min(...periods.map((_, i) => measureFirstRequests(periods.slice(i), WARM_RUN_REQUESTS)));

@@ -17,7 +17,10 @@ export const getRecheckDurationMs = ({ steps, timings }: Rollout['plan'], sympto
   return Math.max(3 * timings.counterIntervalMs, Math.min(MAX_RECHECK_MS, wantedMs));
 };
 
-/** Returns the latest recheck, other than a control, in which this metric's signal continued at weight 0. */
+/**
+ * Returns the latest recheck in which this metric's symptom continued at weight 0, which shows that the canary does not
+ * cause it. Controls are stored in the same list, but they test fresh pods and not weight 0.
+ */
 export const findExplainingRecheck = (
   { analysis: { rechecks = [] } }: Rollout,
   metric: string,

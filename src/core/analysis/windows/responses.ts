@@ -11,14 +11,18 @@ import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidenc
 /** Only the latest steps are kept, because the state must fit into a ConfigMap however many steps the plan has. */
 const MAX_STORED_STEPS = 10;
 
-/** Adds a pair of scrapes to a step in which both versions had traffic. Without stable's scrape, it is left out. */
-const addSplitPair = (step: StepResponses, pair: ReadingPair, weight: number): StepResponses | null => {
-  if (pair.reference === null || weight === 1) return null;
+/**
+ * Adds a pair of scrapes to a step in which the canary had `share` of the traffic. Returns null if there is nothing to
+ * compare with: without stable's scrape, or if stable had no share. At a share of 0.2, 80 requests of stable add 20
+ * expected requests of the canary.
+ */
+const addSplitPair = (step: StepResponses, pair: ReadingPair, share: number): StepResponses | null => {
+  if (pair.reference === null || share === 1) return null;
   return {
     stepIndex: step.stepIndex,
     canary: addRouteCounts([step.canary, pair.subject.counts]),
     stable: addRouteCounts([step.stable, pair.reference.counts]),
-    expectedRequests: step.expectedRequests + (pair.totalReferenceRequests * weight) / (1 - weight),
+    expectedRequests: step.expectedRequests + (pair.totalReferenceRequests * share) / (1 - share),
   };
 };
 
@@ -38,15 +42,14 @@ export const addStepResponses = (
   let steps = responsesByStep;
   for (const pair of pairs) {
     const { stepIndex } = pair;
-    const weight = (plan.steps[stepIndex]?.weight ?? 0) / ALL_TRAFFIC;
+    // The full load after the last step is not in the plan, and so gets the share 0.
+    const share = (plan.steps[stepIndex]?.weight ?? 0) / ALL_TRAFFIC;
     // A scrape of the last step may still be waiting for stable's when full load begins.
-    const isOfSplitStep = weight > 0 && weight < 1;
+    const isOfSplitStep = share > 0 && share < 1;
+    const isOfFullLoad = traffic.desired.canary === ALL_TRAFFIC && !isOfSplitStep;
     const existing = steps.find((entry) => entry.stepIndex === stepIndex);
     const step = existing ?? { stepIndex, canary: {}, stable: {}, expectedRequests: 0 };
-    const updated =
-      traffic.desired.canary === ALL_TRAFFIC && !isOfSplitStep
-        ? addFullLoadPair(step, pair, counts?.stable ?? {})
-        : addSplitPair(step, pair, weight);
+    const updated = isOfFullLoad ? addFullLoadPair(step, pair, counts?.stable ?? {}) : addSplitPair(step, pair, share);
     if (updated === null) continue;
     const otherSteps = steps.filter((entry) => entry !== existing);
     steps = [...otherSteps, updated].sort((a, b) => a.stepIndex - b.stepIndex).slice(-MAX_STORED_STEPS);
@@ -62,7 +65,8 @@ export interface ResponseComparison {
 
 /**
  * Runs the same sequential test as for the error rate (evidence.ts) on the counts that `selectCounts` picks for each
- * version.
+ * version. Each step is its own observation, because its traffic share differs. All of them have the index 0, so they
+ * form one test, and no further test starts at a later step.
  */
 export const compareResponseCounts = (
   steps: readonly StepResponses[],

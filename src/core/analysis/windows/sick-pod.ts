@@ -11,7 +11,10 @@ import { getMetricCalibration } from '../counting/calibration.ts';
 import type { PodInterval } from '../counting/intervals.ts';
 import { findSickPod } from '../service/sick-pods.ts';
 
-/** Returns the sick pod that is already known for a metric, or else one that the recent scrapes show. */
+/**
+ * Returns the pod of stable to leave out, or null. The first choice is the one that this metric or its pre-flight
+ * calibration has found, then for latency one that fails in another metric, and then one that the recent scrapes show.
+ */
 const findSickStablePod = (
   { plan, analysis }: Pick<Rollout, 'plan' | 'analysis'>,
   spec: PlannedCounter,
@@ -26,7 +29,8 @@ const findSickStablePod = (
   const failingPod = analysis.metrics.map(getKnownPod).find((pod) => pod?.symptom === 'errors');
   if (spec.kind === 'latency' && failingPod !== undefined) return failingPod;
 
-  // For a latency metric, `findSickPod` expects the summed latency in the field `failures`.
+  // For a latency metric, `findSickPod` expects the summed latency in the field `failures`. An error metric has one
+  // failure count. Scrapes that name no pod are grouped as one pod, which alone has no other to be compared with.
   const intervals = stableReadings.map(({ pod, from, to, requests, failures, counts }): PodInterval => {
     const failuresOrLatency = spec.kind === 'latency' ? sumOverRoutes(counts, LATENCY_SUM_KEY) : (failures[0] ?? 0);
     return { pod: pod ?? '', from, to, requests, failures: failuresOrLatency };

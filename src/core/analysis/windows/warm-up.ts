@@ -74,8 +74,9 @@ const combineCurves = (a: readonly number[], b: readonly number[], combine: (a: 
   );
 
 /**
- * Returns the largest warm-up that this rollout's controls or the last promoted release have shown. Failures are only
- * allowed after a control, because on a quiet service a pod's first requests are most of its requests.
+ * Returns the warm-up that this rollout's controls and the last promoted release have shown. Each age group and the
+ * failures get their largest value. A route's factor comes from the latest of them that lists the route. Failures are
+ * only allowed after a control, because on a quiet service a pod's first requests are most of its requests.
  */
 export const getKnownWarmUp = ({ plan, analysis: { rechecks = [] } }: Rollout): WarmUp => {
   let known: WarmUp = { extraLatency: [], ...plan.serviceProfile?.warmUp, failures: 0 };
@@ -121,11 +122,15 @@ const MIN_ROUTE_REQUESTS = 20;
 const getExtraMean = ({ canaryMean, stableMean }: RouteLatency): number => Math.max(0, canaryMean - stableMean);
 
 /**
- * Returns the extra latency of a request on each route, as a multiple of the mean over all routes. A route with few
- * requests is listed only if it exceeds the factor that is assumed for a missing route.
+ * Returns the extra latency of a request on each route, as a multiple of that on all routes. Two equally busy routes
+ * that are 30 ms and 10 ms slower than on stable give 1.5 and 0.5. A route with few requests is listed only if it
+ * exceeds the factor that is assumed for a missing route.
  */
 const measureRouteFactors = ({ podHistory, counts }: MetricState): NonNullable<WarmUp['routeFactors']> => {
-  const routes = listRouteLatencies({ canary: podHistory?.counts ?? {}, stable: counts?.stable ?? {} }, 1);
+  // The pod history has only the present pods, which may be a control. `counts.canary` has the whole rollout's.
+  const presentPods = podHistory?.counts ?? {};
+  const minRequestsForMean = 1;
+  const routes = listRouteLatencies({ canary: presentPods, stable: counts?.stable ?? {} }, minRequestsForMean);
   const requests = sumBy(routes, (route) => route.canaryRequests);
   const overallExtraMean = sumBy(routes, (route) => route.canaryRequests * getExtraMean(route)) / requests;
   const overallStableMean = sumBy(routes, (route) => route.canaryRequests * route.stableMean) / requests;
@@ -144,16 +149,17 @@ const measureRouteFactors = ({ podHistory, counts }: MetricState): NonNullable<W
 /** Lists the periods of each pod whose history begins with its first request. */
 const listWholePodHistories = ({ podHistory }: MetricState): readonly (readonly PodPeriod[])[] => {
   const histories: (readonly PodPeriod[])[] = [];
-  const unnamedStarts: Ms[] = [];
+  const unnamedFirstScrapes: Ms[] = [];
   for (const [name, periods] of Object.entries(podHistory?.periodsByPod ?? {})) {
     const [first] = periods;
     if (first?.age !== 0) continue;
     histories.push(periods);
-    if (isUnnamedPod(name)) unnamedStarts.push(first.to);
+    if (isUnnamedPod(name)) unnamedFirstScrapes.push(first.to);
   }
-  // A router's counts cannot tell an old pod from one that was added later, so they count only until then.
-  const firstStart = Math.min(...unnamedStarts);
-  const podAddedAt = Math.min(...unnamedStarts.filter((start) => start > firstStart));
+  // A router's counts cannot tell an old pod from one that was added later, so they count only before the first scrape
+  // of an added pod. If there is none, the minimum is Infinity, and every period counts.
+  const firstScrapeAt = Math.min(...unnamedFirstScrapes);
+  const podAddedAt = Math.min(...unnamedFirstScrapes.filter((at) => at > firstScrapeAt));
   return histories
     .map((periods) => periods.filter(({ to }) => to < podAddedAt))
     .filter((periods) => periods.length > 0);
@@ -166,6 +172,7 @@ export const measureWarmUp = (kind: PlannedCounter['kind'], metric: MetricState)
   if (kind === 'latency')
     return { extraLatency: measureExtraLatency(pods.flat()), routeFactors: measureRouteFactors(metric), failures: 0 };
   const failuresPerPod = sumBy(pods, countFirstFailures) / pods.length;
+  // A first scrape can hold more than a pod's first requests, but only those may fail as a warm-up.
   return { ...NO_WARM_UP, failures: Math.min(FIRST_REQUESTS, roundForStorage(failuresPerPod)) };
 };
 
@@ -184,13 +191,14 @@ const withoutLastingSlowness = (extraLatency: readonly number[]): readonly numbe
 /**
  * Returns the warm-up to store for the next release, or null if no control or earlier release has shown one. The curve
  * is the canary's own, because the canary is that release's old version, and was watched for longer than a control. It
- * is capped at what the canary was allowed.
+ * is capped at what the canary was allowed. Failures are not passed on, because each release needs a control for them.
  */
 export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
   const known = getKnownWarmUp(rollout);
   if (known.extraLatency.length === 0) return null;
   const spec = rollout.plan.metrics.find(({ kind, dryRun }) => kind === 'latency' && !dryRun);
   const metric = rollout.analysis.metrics.find(({ name }) => name === spec?.name);
+  // If no deciding latency metric has seen the canary's first requests, the known curve stands in for its own.
   const measured = (metric && measureWarmUp('latency', metric)) ?? known;
   const extraLatency = combineCurves(
     withoutLastingSlowness(measured.extraLatency),
@@ -230,6 +238,7 @@ const withoutFirstFailures = (
   { podHistory }: MetricState,
   agedReadings: readonly AgedReading[],
 ): readonly ScrapeReading[] => {
+  // Failures come in whole numbers, so the budget is rounded up. A measured mean of 1 allows 2.
   const allowedPerPod = Math.ceil(WARM_UP_MARGIN * warmUp.failures);
   const failuresByPod = new Map<string, number>();
   const readings: ScrapeReading[] = [];
@@ -273,12 +282,13 @@ const countFailuresAboveRatio = (periods: readonly PodPeriod[], ratio: number): 
  */
 export const findFailuresAtStart = (metric: MetricState): number | null => {
   const pods = listPodHistories(metric);
-  // A first scrape can hold many more requests than the first ones, and their failures are no cold start.
+  // A first scrape can hold many requests. If more failed than a pod has first requests, that is no cold start.
   if (pods.some((periods) => countFirstFailures(periods) > FIRST_REQUESTS)) return null;
   const periods = pods.flat();
   const first = periods.filter(({ age }) => age < FIRST_REQUESTS);
   const later = periods.filter(({ age }) => age >= FIRST_REQUESTS);
 
+  // Without later requests the ratio is 0, so every failure at the start is an excess.
   const laterRatio = sumPeriods(later, 'failures') / Math.max(1, sumPeriods(later, 'requests'));
   const extraAtStart = countFailuresAboveRatio(first, laterRatio);
   const extraOverall = countFailuresAboveRatio(periods, computeFailureRatio(metric.total.stable));
