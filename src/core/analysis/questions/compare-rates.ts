@@ -48,8 +48,10 @@ const judgeMetric = (metric: ScoredMetric, group: readonly ScoredMetric[], conte
   const rollback = combineScores(group, 'rollbackScore');
   const hold = combineScores(group, 'evidenceScore');
   const isGroupFailing = rollback.score >= rollbackOdds;
+  // The weight is held for the combined score, or else for the first metric that needs more time.
   const suspect = hold.score >= holdOdds ? hold.strongest : group.find((each) => isUndecided(each, holdOdds));
 
+  // A failing group has its reason in the strongest metric, so the others report neither slow pods nor a suspect score.
   if (isGroupFailing && metric === rollback.strongest) return buildFailedVerdict(metric, rollback, context);
   if (metric.obviousFailureStart) return buildObviousFailureVerdict(metric, metric.obviousFailureStart, context);
   if (!isGroupFailing && haveNewPodsStayedSlow(metric)) return buildSlowPodsVerdict(metric, context);
@@ -57,7 +59,8 @@ const judgeMetric = (metric: ScoredMetric, group: readonly ScoredMetric[], conte
     if (metric.sharedCeilingStream) return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
     if (!isGroupFailing && metric === suspect) return buildHeldVerdict(metric, hold, context);
   }
-  return buildPassOrPendingVerdict(metric, group.length - 1, context);
+  const otherMetricCount = group.length - 1;
+  return buildPassOrPendingVerdict(metric, otherMetricCount, context);
 };
 
 /** The weights of a group add up to at most 1, so a weighted sum is a mean. A dry-run metric is alone in its group. */

@@ -28,55 +28,73 @@ export const selectCountedResponses = (
   select: (counts: RouteCounts) => RequestCounts,
 ): CountsByVersion => ({ canary: select(counts?.canary ?? {}), stable: select(counts?.stable ?? {}) });
 
+/** Returns the index of the current step. A forecast or a backtest has none, and is worded like the first step. */
+export const getShownStep = ({ step }: AnalysisContext): number => step ?? 0;
+
+/**
+ * Returns the index of the step in which a stream's totals or its tests began. A test waits for requests of both
+ * versions, so the totals can begin earlier. If either has not begun, the current step stands in for it.
+ */
+const findFirstCountedStep = ({ evidence, totalsBeforeStep }: EvidenceStream, currentStep: number): number =>
+  Math.min(evidence.starts[0]?.startStep ?? currentStep, totalsBeforeStep[0]?.step ?? currentStep);
+
 /**
  * Returns ` since step 2` or ` since the canary took all traffic` for counts that begin at the index `sinceStep`. The
  * phrase is empty if the counts omit nothing, and cover either just the current step or the updated stable.
  */
 const describePeriod = (sinceStep: number, firstStep: number, context: AnalysisContext): string => {
-  const { versionUnderTest, step = 0, fullLoadStep } = context;
+  const { versionUnderTest, fullLoadStep } = context;
   const omitsEarlierSteps = sinceStep > firstStep;
-  if (omitsEarlierSteps && (versionUnderTest === 'stable' || sinceStep === fullLoadStep))
-    return ` since ${formatVersionName(versionUnderTest)} took all traffic`;
-  if (versionUnderTest === 'stable') return '';
-  return omitsEarlierSteps || sinceStep !== step ? ` since step ${sinceStep + 1}` : '';
+  const sinceAllTraffic = ` since ${formatVersionName(versionUnderTest)} took all traffic`;
+  // The updated stable has no numbered steps. It is tested beside the canary, and then with all traffic.
+  if (versionUnderTest === 'stable') return omitsEarlierSteps ? sinceAllTraffic : '';
+  if (omitsEarlierSteps && sinceStep === fullLoadStep) return sinceAllTraffic;
+  const isOnlyCountedStep = !omitsEarlierSteps && sinceStep === getShownStep(context);
+  return isOnlyCountedStep ? '' : ` since step ${sinceStep + 1}`;
 };
 
 /**
- * Returns a stream's counts from the step at which the test `start` began, or from its first step if `start` is null.
- * `periodText` follows the rates, as in ` since step 3 without each pod's first 30s (stable measured earlier)`.
+ * Returns the counts that a verdict shows, and the phrase that follows their rates. With the test `start` of a later
+ * step, they begin at that step. With the first test or null, they cover all counted steps. The longest phrase is
+ * ` since step 3 without each pod's first 30s (stable measured earlier)`.
  */
 export const selectShownCounts = (
   stream: EvidenceStream,
   start: EvidenceStart | null,
   context: AnalysisContext,
 ): { readonly counts: CountsByVersion; readonly periodText: string } => {
-  const { versionUnderTest, step = 0, analysis } = context;
-  const warmUpNote =
-    analysis.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(analysis.ignoreFirstMs)}` : '';
-  const [firstStart] = stream.evidence.starts;
-  // The totals can begin in an earlier step than the first test. That test then shows all of them.
-  const firstStep = Math.min(firstStart?.startStep ?? step, stream.totalsBeforeStep[0]?.step ?? step);
-  const sinceStep = start === null || start === firstStart ? firstStep : start.startStep;
+  const { ignoreFirstMs } = context.analysis;
+  const warmUpNote = ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(ignoreFirstMs)}` : '';
+  const currentStep = getShownStep(context);
+  const firstStep = findFirstCountedStep(stream, currentStep);
+  const coversAllSteps = start === null || start === stream.evidence.starts[0];
+  const sinceStep = coversAllSteps ? firstStep : start.startStep;
+
   const counts = countRequestsSinceStep(stream, sinceStep);
   const total = toReportedCountsByVersion(stream.total);
-  if (counts === null) return { counts: total, periodText: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
+  // If the totals at the start of that step were not recorded, only the whole totals can be shown.
+  if (counts === null) return { counts: total, periodText: `${currentStep > 0 ? ' over all steps' : ''}${warmUpNote}` };
 
   const periodText = `${describePeriod(sinceStep, firstStep, context)}${warmUpNote}`;
-  const other = getOtherVersion(versionUnderTest);
-  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, periodText };
-  // The other version had no traffic in that period, so its counts from all steps are shown.
+  const reference = getOtherVersion(context.versionUnderTest);
+  const needsEarlierReference = sinceStep !== firstStep && counts[reference].requests <= 0;
+  if (!needsEarlierReference) return { counts, periodText };
+  // The reference had no traffic in that period, as at a weight of 100%, so its counts from all steps are shown.
   const allSteps = countRequestsSinceStep(stream, firstStep) ?? total;
-  return { counts: { ...counts, [other]: allSteps[other] }, periodText: `${periodText} (${other} measured earlier)` };
+  const withEarlierReference = { ...counts, [reference]: allSteps[reference] };
+  return { counts: withEarlierReference, periodText: `${periodText} (${reference} measured earlier)` };
 };
 
 /**
  * Returns a phrase for a verdict that shows more or fewer requests than the report's table has for the step, as after a
- * recheck or a late scrape. It is empty if they agree. At a weight of 100%, the table has no count for stable.
+ * recheck or a late scrape. It is empty if they agree in whole requests. The canary's counts are compared first.
  */
 export const describePartOfStep = (shown: CountsByVersion, stepCounts: MetricState['step'], step: number): string => {
-  const inStep = toReportedCountsByVersion(stepCounts);
-  const countSurplus = (version: VersionRole): number => Math.round(shown[version].requests - inStep[version].requests);
-  const surplus = countSurplus('canary') || (inStep.stable.requests > 0 ? countSurplus('stable') : 0);
-  if (surplus === 0) return '';
+  const inTable = toReportedCountsByVersion(stepCounts);
+  const countSurplus = (version: VersionRole) => Math.round(shown[version].requests - inTable[version].requests);
+  // At a weight of 100%, the table has no count for stable that could contradict the verdict.
+  const stableSurplus = inTable.stable.requests > 0 ? countSurplus('stable') : 0;
+  const surplus = [countSurplus('canary'), stableSurplus].find((count) => count !== 0);
+  if (surplus === undefined) return '';
   return surplus > 0 ? ` since step ${step + 1} began` : ' in the analysed part of the step';
 };

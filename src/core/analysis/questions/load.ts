@@ -96,11 +96,15 @@ export const describeLoadError = (
 const computeMedian = (values: readonly number[]): number | null =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? null;
 
-/** Returns the smallest acceptable body size, or null if none is configured and stable has not responded yet. */
+/**
+ * Returns the smallest acceptable body size in bytes, or null if none is configured and stable has not responded yet.
+ * If stable's median is 1,000 it is 250, at 80 it is 16, and at 40 it is 1.
+ */
 const computeMinBodySize = ({ minResponseBytes }: PlannedRequest, stableSizes: readonly number[]): number | null => {
   if (minResponseBytes !== null) return minResponseBytes;
   const stableMedian = computeMedian(stableSizes);
   if (stableMedian === null) return null;
+  // The canary's bodies may be empty only if stable's are.
   if (stableMedian === 0) return 0;
   const limit = Math.min(Math.ceil(stableMedian / SHRUNK_BODY.factor), stableMedian - SHRUNK_BODY.bytes);
   return Math.max(1, limit);
@@ -214,9 +218,12 @@ const scoreSignal = (state: RequestState, signal: CountedSignal): number =>
 /** Returns a phrase such as `failed (status 500)` or `returned an empty body (stable returns 812 bytes)`. */
 const describeFault = (signal: CountedSignal, request: PlannedRequest, state: RequestState): string => {
   if (signal === 'errors') return `failed (${state.lastError})`;
+  // The test of body sizes has evidence only after stable has responded, so neither size is null here.
   const minBytes = computeMinBodySize(request, state.stableSizes) ?? 0;
-  const body = minBytes <= 1 ? 'an empty body' : `fewer than ${formatCount(minBytes)} bytes`;
-  return `returned ${body} (stable returns ${formatCount(computeMedian(state.stableSizes) ?? 0)} bytes)`;
+  const stableBytes = computeMedian(state.stableSizes) ?? 0;
+  const acceptsAnyContent = minBytes <= 1;
+  const body = acceptsAnyContent ? 'an empty body' : `fewer than ${formatCount(minBytes)} bytes`;
+  return `returned ${body} (stable returns ${formatCount(stableBytes)} bytes)`;
 };
 
 /**
@@ -233,6 +240,7 @@ const findBadResponses = (
       return { request, state, signal, score: countScoreOnlyIf(hasEnoughFailures, scoreSignal(state, signal)) };
     }),
   );
+  // A mean of evidence scores is one too, so more entries in `load` do not raise the chance of a false rollback.
   const meanScore = sumBy(tests, ({ score }) => score) / tests.length;
   const [worst] = tests.toSorted((a, b) => b.score - a.score);
   if (worst === undefined || meanScore < rollbackOdds) return null;
@@ -263,22 +271,26 @@ const isRequestSuspect = ({ before, state }: AnalysedRequest): boolean => {
   return COUNTED_SIGNALS.some(hasSuspectFailure) || findLoadSlowdown(state.meanLatency?.windows ?? []) !== null;
 };
 
+/** Describes why a result counts as failed, or returns null. One that belongs to no planned request is no success. */
+const describeResultError = (load: PlannedLoad, { requestIndex, response }: LoadRequestResult): string | null => {
+  const request = load.requests[requestIndex];
+  return request === undefined ? 'an unknown request' : describeLoadError(request, response);
+};
+
 /**
  * Returns the state after one more round of responses. A round that is empty, fails entirely, or has no canary response
- * after `ignore-first` is not analysed, and only updates `problem`. The first `failure` is final.
+ * after `ignore-first` is not analysed, and only updates `problem`, which says why. The first `failure` is final.
  */
 export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
   const { load, analysis } = options;
-  const describeFailure = ({ requestIndex, response }: LoadRequestResult): string | null => {
-    const plannedRequest = load.requests[requestIndex];
-    return plannedRequest === undefined ? 'an unknown request' : describeLoadError(plannedRequest, response);
-  };
+  const isSuccess: ResultTest = (result) => describeResultError(load, result) === null;
   const [first] = round.results;
+  // An empty round does not show that an earlier problem has ended.
   if (first === undefined) return { ...state, problem: round.problem ?? state.problem };
-  // A round in which every generated request fails is discarded. The cause could be a hanging API server, and stable's
-  // failures would then count in the canary's favour.
-  if (round.results.every((result) => describeFailure(result) !== null))
-    return { ...state, problem: `all requests fail: ${describeFailure(first)}` };
+  // If every request fails, the cause could be a hanging API server. Stable's failures would then excuse the canary's.
+  if (!round.results.some(isSuccess))
+    return { ...state, problem: `all requests fail: ${describeResultError(load, first)}` };
+  // Stable's `podAgeMs` is infinite, so only new canary pods are left out. Waiting for them is no problem.
   const results = round.results.filter(({ podAgeMs }) => podAgeMs >= analysis.ignoreFirstMs);
   if (!results.some(({ version }) => version === 'canary')) return { ...state, problem: null };
 
@@ -288,11 +300,12 @@ export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options
     return { request, before, state: updateRequestState(before, request, ownRound, options) };
   });
   const analysedRounds = state.analysedRounds + 1;
-  const hasAnswered = results.some((result) => result.version === 'canary' && describeFailure(result) === null);
+  const hasAnswered = results.some((result) => result.version === 'canary' && isSuccess(result));
+  const latestAnswerAt = Math.max(round.at, state.answeredAt ?? 0);
   return {
     requests: requests.map((request) => request.state),
     analysedRounds,
-    answeredAt: hasAnswered ? Math.max(round.at, state.answeredAt ?? 0) : state.answeredAt,
+    answeredAt: hasAnswered ? latestAnswerAt : state.answeredAt,
     holdUntilRound: requests.some(isRequestSuspect) ? analysedRounds + HOLD_LIMITS.rounds : state.holdUntilRound,
     problem: null,
     failure: state.failure ?? findBadResponses(requests, analysis) ?? findLastingSlowdown(requests),

@@ -42,6 +42,7 @@ export const scoreMetric = (input: MetricInput, context: AnalysisContext): Score
 /** Returns the rate's scores, each capped at the neutral 1 if its evidence may not hold the weight or roll back. */
 const applyExcuses = (scores: Scores, assessment: SymptomAssessment, slowdown: SlowdownState | null): Scores => {
   // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
+  // `slowdown` is null for an error metric or without mean latencies, and then excuses nothing.
   const canHold = !isExcused(assessment) && slowdown?.kind !== 'none';
   const canRollBack = canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting');
   return {
@@ -68,8 +69,8 @@ const classifyMetricSlowdown = (
 };
 
 /**
- * Lists the symptoms by which a recheck could observe the error rate or latency. Higher latency bounds come first,
- * because few requests exceed them normally, so that a change stands out.
+ * Lists the symptoms by which a recheck could observe the error rate or latency: each suspect stream over all routes,
+ * and then the mean latency. Higher bounds come first, because few requests exceed them, so that a change stands out.
  */
 const listRateSymptoms = (
   { spec, newPods }: MetricInput,
@@ -81,6 +82,7 @@ const listRateSymptoms = (
   for (const index of suspectStreamIndexes.toReversed())
     symptoms.push({ signal, countKind: toStreamCountName(index), route: null });
   const areNewPodsSlow = newPods?.areSlow === true || newPods?.repeatedSlowdown !== undefined;
+  // Slow new pods count at any score, so they need a symptom too. The mean is measured as the sum of latencies.
   if (isMeanLatencySuspect || areNewPodsSlow)
     symptoms.push({ signal, countKind: LATENCY_SUM_KEY, route: getSlowedRoute(slowdown) });
   return symptoms;
@@ -95,7 +97,11 @@ const assessFinding = ({ assessSymptom }: MetricInput, symptom: Symptom | Doubt)
   return assessSymptom?.(symptom) ?? CERTAIN;
 };
 
-/** Assesses the symptoms of one finding. It is excused only if all are, and is rechecked by the first that can be. */
+/**
+ * Returns one assessment for all symptoms of a finding. It is that of the first symptom that a recheck can test, else
+ * of one that can fail the rollout, else of one that can hold the weight. So a finding is excused only if all of its
+ * symptoms are. Without any symptom there is no excuse, and the evidence decides.
+ */
 const assessSymptoms = (input: MetricInput, symptoms: readonly Symptom[]): SymptomAssessment => {
   const assessments = symptoms.map((symptom) => assessFinding(input, symptom));
   const findKind = (kind: SymptomAssessment['kind']) => assessments.find((assessment) => assessment.kind === kind);

@@ -33,35 +33,41 @@ const describeMissingStepRequests = (
   if (received.requests < minRequests) return `${describeShortage(received.requests)}${formatProbesNote(received)}`;
   if (evidence.reference.requests === 0) return `${referenceName} had no requests to compare with`;
 
+  // The test that began in this step has counted only this step's requests. It is missing until some are compared.
+  // A forecast or a backtest has no `step`, so there the newest test is used.
   const { starts } = evidence;
   const testOfStep = step === undefined ? starts.at(-1) : starts.find(({ startStep }) => startStep === step);
   const comparedRequests = testOfStep?.testedCounts.requests ?? 0;
   if (comparedRequests >= minRequests) return null;
   if (ignoreFirstMs > 0)
     return `${describeShortage(comparedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
+  // The requests have arrived, but wait for the reference's scrapes of the same period.
   const countText = comparedRequests === 0 ? 'none' : `only ${formatCount(comparedRequests)}`;
   const receivedText = `the ${formatCount(received.requests)} requests that ${subjectName} had in this step`;
   return `${countText} of ${receivedText} could be compared with ${referenceName} yet`;
 };
 
-/** Describes the shortage if all steps together have fewer than `min-requests` compared requests, or returns null. */
+/**
+ * Describes the shortage if all steps together have fewer than `min-requests` compared requests, or none of stable.
+ * Returns null if they have enough. Only the canary's steps may have low traffic, so the subject is the canary.
+ */
 const describeMissingRolloutRequests = (
   { state, evidence }: RequestCountInput,
   { analysis: { minRequests } }: AnalysisContext,
 ): string | null => {
   const { subject, reference } = evidence;
+  // An analysed metric has a stream, and all of its streams count the same requests.
   const users = state.streams[0]?.total.canary ?? subject;
   // The evidence includes requests that may have been probes, which must not stand in for users.
   const hasAssumedProbes = state.assumedScrapes !== undefined;
   const comparedRequests = hasAssumedProbes ? Math.min(subject.requests, users.requests) : subject.requests;
-  if (comparedRequests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
+  const isNothingCompared = comparedRequests === 0 && reference.requests === 0;
+  if (isNothingCompared && state.step.canary.requests === 0)
     return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
-  if (comparedRequests < minRequests || reference.requests === 0) {
-    const compared = `only ${formatCount(comparedRequests)} canary requests could be compared with stable`;
-    const needed = `the analysis needs ${formatCount(minRequests)}`;
-    return `${compared} in the whole rollout${formatProbesNote(users)}, and ${needed}`;
-  }
-  return null;
+  if (comparedRequests >= minRequests && reference.requests !== 0) return null;
+  const compared = `only ${formatCount(comparedRequests)} canary requests could be compared with stable`;
+  const needed = `the analysis needs ${formatCount(minRequests)}`;
+  return `${compared} in the whole rollout${formatProbesNote(users)}, and ${needed}`;
 };
 
 /** Returns null if a step has enough requests. Otherwise it is `pending`, or `ignored` if it need not wait for more. */

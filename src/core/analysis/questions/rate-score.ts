@@ -1,5 +1,6 @@
 // Scores a metric's error rate or latency, whatever may have caused it. A stream is one sequential test: an error
-// metric has one, and a latency metric has one for each histogram bound.
+// metric has one, and a latency metric has one for each histogram bound. A stream's score mixes one `start` for each of
+// the `stepCount` steps, which counts the requests from that step on, to detect a fault that begins late.
 
 import type { Evidence, EvidenceStart, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
@@ -67,6 +68,7 @@ export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredR
     findings: {
       suspectStreamIndexes: suspects.map((suspect) => scored.indexOf(suspect)),
       isMeanLatencySuspect: getMeanLatencyWeight(input) > 0 && meanLatencyScore >= analysis.holdOdds,
+      // The settings have no ceiling while the breach is shared, nor at another latency bound than the user's.
       isAboveCeiling: settings.ceiling !== null && ceilingScore >= analysis.rollbackOdds,
       obviousFailureStart,
     },
@@ -85,7 +87,10 @@ export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredR
 /** Stands in for the streams of a latency metric without any analysed bound. */
 const EMPTY_STREAM = createSequentialTestState(null);
 
-/** Returns a stream's three scores. `unadjustedScore` is 0 unless the subject fails a large share of its requests. */
+/**
+ * Returns a stream's three scores. `unadjustedScore` only serves to hold a subject that fails a large share of its
+ * requests. For any other it is 0, and not the neutral 1, so the stream adds nothing towards that hold.
+ */
 const scoreStream = (stream: EvidenceStream, spec: PlannedCounter, context: AnalysisContext): ScoredStream => {
   const { analysis, stepCount } = context;
   const calibration = getMetricCalibration(analysis, spec.name);
@@ -99,13 +104,15 @@ const scoreStream = (stream: EvidenceStream, spec: PlannedCounter, context: Anal
 
 /**
  * Returns weighted means of the streams' scores and the mean latency's score. All of them test the same requests, so
- * they are averaged. The test of the mean counts no failures, so `minFailures` and bursts do not apply to it.
+ * they are averaged. The test of the mean counts no failures, so `minFailures` and bursts do not apply to it. It thus
+ * counts in full for `rollbackScore`, and leaves the whole weight of `unadjustedScore` to the streams.
  */
 const combineStreamsAndMean = (input: MetricInput, scored: readonly ScoredStream[]) => {
   // A latency metric without any analysed bound has the neutral evidence score of 1.
   const averageStreams = (scoreName: keyof Scores): number =>
     scored.length === 0 ? 1 : sumBy(scored, (each) => getStreamWeight(each.stream, input) * each[scoreName]);
   const { latencyProfiles } = input.state;
+  // An error metric or a backtest has no mean latencies, which is neutral too.
   const meanLatencyScore = latencyProfiles === undefined ? 1 : computeMeanLatencyScore(latencyProfiles);
   const meanWeight = getMeanLatencyWeight(input);
   const fromMean = meanWeight * meanLatencyScore;
@@ -141,7 +148,10 @@ const findMostInformativeStream = ({ spec, state: { streams } }: MetricInput): E
   return atUserBound ?? streams.toSorted((a, b) => countFailures(b) - countFailures(a))[0] ?? EMPTY_STREAM;
 };
 
-/** Returns a stream in which the user's `ceiling` is exceeded without blame for the new version, or null. */
+/**
+ * Returns the first stream in which both versions may exceed the user's `ceiling`, so that the new version is not to
+ * blame, or null. A canary that keeps failing nearly every request does not get this excuse.
+ */
 const findSharedCeilingBreach = ({ spec, state }: MetricInput, context: AnalysisContext): EvidenceStream | null => {
   const calibration = getMetricCalibration(context.analysis, spec.name);
   for (const stream of state.streams) {
@@ -168,12 +178,14 @@ const areBothVersionsAboveCeiling = (
   const { ceiling } = settings;
   const { analysis, stepCount, hasReachedMaxHold } = context;
   if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, stepCount) < analysis.rollbackOdds) return false;
-  const start = findStepWithStrongestEvidence(evidence, stepCount, 'ceiling');
-  if (start === null || start.referenceCounts.requests === 0) return false;
-  if (start.referenceCounts.failures > ceiling * start.referenceCounts.requests) return true;
+  const breachStart = findStepWithStrongestEvidence(evidence, stepCount, 'ceiling');
+  // A reference without requests since then, as at a weight of 100%, cannot show that it shares the breach.
+  if (breachStart === null || breachStart.referenceCounts.requests === 0) return false;
+  if (breachStart.referenceCounts.failures > ceiling * breachStart.referenceCounts.requests) return true;
   if (hasReachedMaxHold) return false;
-  const withoutLimits = { ...settings, stepCount: 1, ceiling: null, floor: null };
-  const comparisonScoreSinceBreach = computeEvidenceScore({ ...evidence, starts: [start] }, withoutLimits);
+  // With one step and no limits, the score is just that of the comparison of both versions since the breach began.
+  const comparisonOnly = { ...settings, stepCount: 1, ceiling: null, floor: null };
+  const comparisonScoreSinceBreach = computeEvidenceScore({ ...evidence, starts: [breachStart] }, comparisonOnly);
   return comparisonScoreSinceBreach < analysis.holdOdds;
 };
 

@@ -52,7 +52,7 @@ export interface AnalysisContext {
   readonly versionUnderTest: VersionRole;
   /** The number of steps in the plan, or in the return of traffic to stable. */
   readonly stepCount: number;
-  /** The index of the current step. If unset, the step that was counted last is used. */
+  /** The index of the current step. Unset in a forecast or a backtest. */
   readonly step?: number;
   /** The step index under which the canary is analysed with all traffic. Unset in a forecast or a backtest. */
   readonly fullLoadStep?: number;

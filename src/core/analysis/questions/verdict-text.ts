@@ -18,9 +18,11 @@ import {
   findStepWithStrongestEvidence,
 } from '../statistics/evidence.ts';
 import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
-import { describePartOfStep, selectShownCounts } from './counted-requests.ts';
+import { buildVerdict } from './answer.ts';
+import { describePartOfStep, getShownStep, selectShownCounts } from './counted-requests.ts';
 import { checkMinRequests } from './min-requests.ts';
 import type { AnalysisContext, ScoredMetric, SymptomAssessment } from './scored-metric.ts';
+import { ALL_ROUTES } from './speed/mean-latency.ts';
 import { describeMeanLatency, describeSlowRoute, formatMeanLatencies } from './speed/mean-latency-text.ts';
 import { getSlowedRoute } from './speed/slowdown.ts';
 
@@ -65,9 +67,16 @@ const formatRateComparison = (
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
   const boundText = stream.latencyBound === null ? '' : ` slower than ${formatNumber(stream.latencyBound, unit)}`;
   const bucketsNote = state.lacksLatencyBound ? ` (${OTHER_BUCKETS_NOTE})` : '';
-  const stepPeriod =
-    context.versionUnderTest === 'canary' ? describePartOfStep(counts, state.step, context.step ?? 0) : '';
-  return `${formatFailureRates(counts)}${boundText}${periodText || stepPeriod}${bucketsNote}`;
+  // Counts without a period read as those of the step in the report's table, which ends when stable is updated.
+  const readsAsTableStep = periodText === '' && context.versionUnderTest === 'canary';
+  const period = readsAsTableStep ? describePartOfStep(counts, state.step, getShownStep(context)) : periodText;
+  return `${formatFailureRates(counts)}${boundText}${period}${bucketsNote}`;
+};
+
+/** Returns the test of the step in which the strongest stream's regression began, or null before any request. */
+const findRegressionStart = (metric: ScoredMetric, { stepCount }: AnalysisContext): EvidenceStart | null => {
+  const comparedWith = isEvidenceMainlyFromCeiling(metric) ? 'ceiling' : 'reference';
+  return findStepWithStrongestEvidence(metric.strongestStream.evidence, stepCount, comparedWith);
 };
 
 /**
@@ -78,12 +87,7 @@ const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext)
   const { strongestStream, strongestSignal } = metric;
   if (strongestSignal !== null) return strongestSignal.explanation;
   if (metric.isMeanLatencyStrongest) return `mean latency${formatMeanLatencies(metric, context)}`;
-  const start = findStepWithStrongestEvidence(
-    strongestStream.evidence,
-    context.stepCount,
-    isEvidenceMainlyFromCeiling(metric) ? 'ceiling' : 'reference',
-  );
-  return formatRateComparison(metric, strongestStream, start, context);
+  return formatRateComparison(metric, strongestStream, findRegressionStart(metric, context), context);
 };
 
 const describeVersionUnderTest = ({ versionUnderTest }: AnalysisContext): string =>
@@ -130,20 +134,24 @@ const isEvidenceMainlyFromCeiling = ({ evidenceSettings, strongestStream }: Scor
   computeEvidenceScore(strongestStream.evidence, { ...evidenceSettings, ceiling: null }) <
     computeEvidenceScore(strongestStream.evidence, evidenceSettings) / 2;
 
+/** Returns the highest share of failures that the user accepts. Without a `ceiling`, that is all requests. */
+const getCeiling = (spec: ScoredMetric['spec']): number => spec.ceiling ?? 1;
+
+const exceedsCeiling = ({ failures, requests }: RequestCounts, { spec }: ScoredMetric): boolean =>
+  failures > getCeiling(spec) * requests;
+
 /** Formats the ceiling as `1%`, or as `1% (10x burn rate of the 99.9% SLO)` if it comes from an SLO. */
 const formatCeiling = ({ spec }: ScoredMetric): string => {
-  const ceiling = formatRatio(spec.ceiling ?? 1);
+  const ceiling = formatRatio(getCeiling(spec));
   if (spec.slo === null) return ceiling;
   const objective = `${Number((spec.slo.objective * 100).toPrecision(6))}%`;
   return `${ceiling} (${spec.slo.burnRate}x burn rate of the ${objective} SLO)`;
 };
 
-/** Returns a sentence if the rate that is shown from `start` on also breaks the user's SLO, or null. */
+/** Returns a sentence if the rate that is shown from `start` on also exceeds the ceiling of the user's SLO, or null. */
 const describeBrokenSlo = (metric: ScoredMetric, start: EvidenceStart | null, context: AnalysisContext) => {
-  const { slo, ceiling } = metric.spec;
   const { counts } = selectShownCounts(metric.strongestStream, start, context);
-  const { failures, requests } = counts[context.versionUnderTest];
-  if (slo === null || failures <= (ceiling ?? 1) * requests) return null;
+  if (metric.spec.slo === null || !exceedsCeiling(counts[context.versionUnderTest], metric)) return null;
   return `The rate also exceeds the ceiling of ${formatCeiling(metric)}`;
 };
 
@@ -176,12 +184,13 @@ export const buildFailedVerdict = (
   const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, shown, context)}`;
   if (signal !== null) return { ...failed, explanation: finding, cause: signal.signal };
 
-  const start = findStepWithStrongestEvidence(metric.strongestStream.evidence, context.stepCount, 'reference');
+  // The ceiling and a slow route are each named only once. `namesRoute` keeps the report from naming the route again.
+  const doesScoreNameCeiling = isEvidenceMainlyFromCeiling(metric);
   const doMeansNameRoute = getSlowedRoute(metric.slowdown) !== null;
   const routeSentence = doMeansNameRoute ? null : describeSlowRoute(metric, context);
   const explanation = joinSentences(
     finding,
-    isEvidenceMainlyFromCeiling(metric) ? null : describeBrokenSlo(metric, start, context),
+    doesScoreNameCeiling ? null : describeBrokenSlo(metric, findRegressionStart(metric, context), context),
     describeSinglePodFailures(metric, context),
     describeMeanLatency(metric, context),
     routeSentence,
@@ -211,15 +220,21 @@ export const buildObviousFailureVerdict = (
 
 /** Builds the verdict of new pods that are not getting faster, or that are slow again after a control. */
 export const buildSlowPodsVerdict = (metric: ScoredMetric, context: AnalysisContext): MetricVerdict => {
-  const { evidenceScore, assessment, newPods, slowdown } = metric;
-  const repeated = newPods?.repeatedSlowdown;
-  const routeSentence = describeSlowRoute(metric, context);
-  const explanation =
-    repeated === undefined
-      ? `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`
-      : joinSentences(describeRepeatedSlowdown(repeated), routeSentence);
-  const namesRoute = (repeated === undefined ? getSlowedRoute(slowdown) : routeSentence) !== null;
+  const { evidenceScore, assessment } = metric;
+  const { explanation, namesRoute } = explainSlowPods(metric, context);
   return { kind: 'failed', evidenceScore, explanation, ...(namesRoute && { namesRoute }), ...pickDoubt(assessment) };
+};
+
+/** Returns the figures of the slow pods, and whether they name a route, which the report then does not repeat. */
+const explainSlowPods = (metric: ScoredMetric, context: AnalysisContext) => {
+  const slowdownAfterControl = metric.newPods?.repeatedSlowdown;
+  if (slowdownAfterControl === undefined) {
+    const explanation = `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`;
+    return { explanation, namesRoute: getSlowedRoute(metric.slowdown) !== null };
+  }
+  const routeSentence = describeSlowRoute(metric, context);
+  const explanation = joinSentences(describeRepeatedSlowdown(slowdownAfterControl), routeSentence);
+  return { explanation, namesRoute: routeSentence !== null };
 };
 
 const describeRepeatedSlowdown = ({ level, requests }: SymptomLevel): string =>
@@ -264,6 +279,7 @@ const explainWarmUpHold = (metric: ScoredMetric, context: AnalysisContext): stri
 const explainScoreHold = (metric: ScoredMetric, shown: ShownScore, context: AnalysisContext): string => {
   const { rollbackOdds, minFailures } = context.analysis;
   const { strongestSignal: signal } = metric;
+  // An `unmeasured` symptom may yet prove to have another cause, so it is inconclusive at any score.
   const isInconclusive = shown.score < rollbackOdds || (signal ?? metric).assessment.kind === 'unmeasured';
   const hold = describeWeightHold(metric, context);
   const holdReason = isInconclusive
@@ -289,17 +305,15 @@ const describeCeilingBreach = (metric: ScoredMetric, stream: EvidenceStream, con
   const other = getOtherVersion(context.versionUnderTest);
   const reference = selectShownCounts(stream, start, context).counts[other];
   const ceiling = formatCeiling(metric);
-  const conclusion =
-    reference.failures > (metric.spec.ceiling ?? 1) * reference.requests
-      ? `Both exceed the ceiling of ${ceiling}, so ${describeVersionUnderTest(context)} is not the likely cause`
-      : `The rate exceeds the ceiling of ${ceiling}, but is not significantly worse than ${formatVersionName(other)}`;
+  const conclusion = exceedsCeiling(reference, metric)
+    ? `Both exceed the ceiling of ${ceiling}, so ${describeVersionUnderTest(context)} is not the likely cause`
+    : `The rate exceeds the ceiling of ${ceiling}, but is not significantly worse than ${formatVersionName(other)}`;
   return `${formatRateComparison(metric, stream, start, context)}. ${conclusion}`;
 };
 
 /**
  * Builds the verdict of a metric that neither fails nor delays the next step. It passes, unless it lacks the data for
- * `min-requests` or `require-evidence`. A pass gives the figures and a conclusion, such as `canary 0% (0/300), stable
- * 0.1% (6/5,700). The canary is below 1% (95% confidence)`. A suspect metric says why it does not hold the weight.
+ * `min-requests` or, in the last step, for `require-evidence`.
  */
 export const buildPassOrPendingVerdict = (
   metric: ScoredMetric,
@@ -308,22 +322,34 @@ export const buildPassOrPendingVerdict = (
 ): MetricVerdict => {
   const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.mostInformativeStream.evidence }, context);
   if (shortageVerdict !== null) return shortageVerdict;
-  const isSuspect = metric.evidenceScore >= context.analysis.holdOdds;
-  const isMeanOnly = hasOnlyMeanLatency(metric.spec, metric.state);
-  const ratesText =
-    isSuspect || isMeanOnly
-      ? describeRegressionRates(metric, context)
-      : formatRateComparison(metric, metric.mostInformativeStream, null, context);
   const missingEvidence = context.isLastStep ? describeMissingRequiredEvidence(metric, context) : null;
   if (missingEvidence !== null)
-    return { kind: 'pending', evidenceScore: null, explanation: `${ratesText}. ${missingEvidence}` };
-  const { evidenceScore, sharedCeilingStream } = metric;
-  if (sharedCeilingStream !== null && !isSuspect)
-    return { kind: 'pass', evidenceScore, explanation: describeCeilingBreach(metric, sharedCeilingStream, context) };
-  if (!isSuspect) return { kind: 'pass', evidenceScore, explanation: `${ratesText}. ${explainPass(metric, context)}` };
-  const score = describeEvidenceScore(metric, { score: evidenceScore, isCombined: false }, context);
-  const explanation = joinSentences(ratesText, score, explainWhyWeightIsNotHeld(otherMetricCount, context));
-  return { kind: 'pass', evidenceScore, explanation };
+    return buildVerdict('pending', joinSentences(describePassingRates(metric, context), missingEvidence));
+  const explanation = explainPass(metric, otherMetricCount, context);
+  return { kind: 'pass', evidenceScore: metric.evidenceScore, explanation };
+};
+
+const isSuspect = ({ evidenceScore }: ScoredMetric, { analysis }: AnalysisContext): boolean =>
+  evidenceScore >= analysis.holdOdds;
+
+/** Returns the rates of the most informative stream. A suspect or bucketless metric shows its strongest evidence. */
+const describePassingRates = (metric: ScoredMetric, context: AnalysisContext): string =>
+  isSuspect(metric, context) || hasOnlyMeanLatency(metric.spec, metric.state)
+    ? describeRegressionRates(metric, context)
+    : formatRateComparison(metric, metric.mostInformativeStream, null, context);
+
+/**
+ * Returns the figures and a conclusion, such as `canary 0% (0/300), stable 0.1% (6/5,700). The canary is below 1% (95%
+ * confidence)`. A suspect score, or a ceiling that both versions may exceed, is explained instead.
+ */
+const explainPass = (metric: ScoredMetric, otherMetricCount: number, context: AnalysisContext): string => {
+  const rates = describePassingRates(metric, context);
+  if (isSuspect(metric, context)) {
+    const score = describeEvidenceScore(metric, { score: metric.evidenceScore, isCombined: false }, context);
+    return joinSentences(rates, score, explainWhyWeightIsNotHeld(otherMetricCount, context));
+  }
+  if (metric.sharedCeilingStream !== null) return describeCeilingBreach(metric, metric.sharedCeilingStream, context);
+  return joinSentences(rates, describePassConclusion(metric, context));
 };
 
 /** Explains why a suspect metric does not delay the next step. */
@@ -345,6 +371,7 @@ const describeMissingRequiredEvidence = (
   { analysis, versionUnderTest }: AnalysisContext,
 ): string | null => {
   const { requireEvidence } = analysis;
+  // `require-evidence` gates promotion. A dry-run metric has no say in that, and the updated stable is past it.
   if (requireEvidence === null || metric.spec.dryRun || versionUnderTest === 'stable') return null;
   // `require-evidence` limits a rate of slow requests, which a metric without buckets does not have.
   if (hasOnlyMeanLatency(metric.spec, metric.state)) return null;
@@ -353,8 +380,7 @@ const describeMissingRequiredEvidence = (
   const bound = findRiskRatioUpperBound(evidence);
   if (bound !== null && bound <= requireEvidence) return null;
   const hasNoFailures = evidence.subject.failures === 0;
-  // Without any failures, the ratio to stable's rate cannot be bounded, but the rate can be shown to be below the
-  // `floor`.
+  // Without any failures, the ratio to stable's rate may have no bound, but the rate can be shown to be below `floor`.
   if (hasNoFailures && floor !== null && computeMaxRateWithoutFailures(metric) <= floor) return null;
   const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, versionUnderTest);
   const hint = bound === null && hasNoFailures && floor === null ? '. Set `floor` to the rate that you can ignore' : '';
@@ -368,29 +394,30 @@ const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
   `Less than ${bound}x ${formatVersionName(getOtherVersion(subject))}'s rate (95% confidence)`;
 
 /** Returns the last sentence of a pass: why evidence against the subject does not count, or else how good it is. */
-const explainPass = (metric: ScoredMetric, context: AnalysisContext): string => {
+const describePassConclusion = (metric: ScoredMetric, context: AnalysisContext): string => {
   const { spec, state, assessment, slowdown, evidenceSettings, strongestStream } = metric;
   const wouldHoldWeight = (settings: EvidenceSettings): boolean =>
     computeEvidenceScore(strongestStream.evidence, settings) >= context.analysis.holdOdds;
   if (assessment.kind === 'explained') return 'The service had as many without the canary';
-  const hasEvidence = wouldHoldWeight(evidenceSettings);
-  const isWithinTolerances = slowdown?.kind === 'none';
-  if (hasEvidence && assessment.kind === 'too-small' && !isWithinTolerances)
+  const hasEvidenceBeforeExcuses = wouldHoldWeight(evidenceSettings);
+  if (hasEvidenceBeforeExcuses && slowdown?.kind === 'none') return describeAbsentSlowdown(metric);
+  if (hasEvidenceBeforeExcuses && assessment.kind === 'too-small')
     return "The service's total has not risen enough to blame the new version";
-  if (hasOnlyMeanLatency(spec, state) || (hasEvidence && isWithinTolerances)) return describeAbsentSlowdown(metric);
-  if (evidenceSettings.floor !== null && wouldHoldWeight({ ...evidenceSettings, floor: null })) {
-    const floor = formatRatio(spec.floor ?? 0);
-    return `Worse than ${formatReferenceName(context)}, but not significantly above the floor of ${floor}`;
-  }
+  // A metric without buckets has no rate, so neither a floor nor an upper bound applies.
+  if (hasOnlyMeanLatency(spec, state)) return describeAbsentSlowdown(metric);
+  const { floor } = evidenceSettings;
+  if (floor !== null && wouldHoldWeight({ ...evidenceSettings, floor: null }))
+    return `Worse than ${formatReferenceName(context)}, but not significantly above the floor of ${formatRatio(floor)}`;
   // With other buckets, some slow requests are not counted, so an upper bound would be wrong.
   return state.lacksLatencyBound ? 'No slowdown was found' : describeUpperBound(metric, context);
 };
 
 /** Returns a sentence such as `No lasting slowdown of at least 30% and 25 ms beyond the service's warm-up`. */
 const describeAbsentSlowdown = ({ spec, state, repairedShares }: ScoredMetric): string => {
+  // The user's `bound` has no such tolerances. Evidence without a slowdown then stems from earlier requests.
   if (spec.kind === 'latency' && spec.bound !== null) return 'Requests no longer exceed `bound` more often';
   const tolerances = `${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms`;
-  const hasWarmUp = getRouteCount(state.latencyProfiles?.allCounts ?? {}, WARM_UP_KEY, '') > 0;
+  const hasWarmUp = getRouteCount(state.latencyProfiles?.allCounts ?? {}, WARM_UP_KEY, ALL_ROUTES) > 0;
   const warmUpNote = hasWarmUp ? " beyond the service's warm-up" : '';
   const repairNote = repairedShares?.size ? ', allowing for the requests that only stable fails' : '';
   return `No lasting slowdown of at least ${tolerances}${warmUpNote}${repairNote}`;
@@ -410,18 +437,22 @@ const describeUpperBound = (metric: ScoredMetric, context: AnalysisContext): str
     if (!isInformativeUpperBound(maxRate, counts[other])) return NO_USEFUL_BOUND_TEXT;
     return `${subjectName} is below ${formatRatio(maxRate)} (95% confidence)`;
   }
-  // The totals pool steps of different weights, so an incident at a low weight counts mostly against stable. The
-  // current step must therefore agree, if it has both versions.
-  const { step } = metric.state;
-  const isBetterInStep = BETTER.factor * computeFailureRatio(step[versionUnderTest]) < computeFailureRatio(step[other]);
-  const hasStepCounts = step[other].requests > 0;
-  if (isClearlyBetter(counts[versionUnderTest], counts[other]) && (isBetterInStep || !hasStepCounts))
+  if (isClearlyBetter(counts[versionUnderTest], counts[other]) && !doesStepContradictBetter(metric, versionUnderTest))
     return `${subjectName} does better than ${formatVersionName(other)}`;
-  const bound = findRiskRatioUpperBound(metric.mostInformativeStream.evidence) ?? Infinity;
-  if (bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
-  return isInformativeUpperBound(bound * computeFailureRatio(counts[other]), counts[other])
-    ? formatConfidenceBound(bound, versionUnderTest)
-    : NO_USEFUL_BOUND_TEXT;
+  const maxRiskRatio = findRiskRatioUpperBound(metric.mostInformativeStream.evidence);
+  if (maxRiskRatio === null || maxRiskRatio > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
+  const maxRate = maxRiskRatio * computeFailureRatio(counts[other]);
+  if (!isInformativeUpperBound(maxRate, counts[other])) return NO_USEFUL_BOUND_TEXT;
+  return formatConfidenceBound(maxRiskRatio, versionUnderTest);
+};
+
+/**
+ * True if the reference has requests in the current step, and fails at most twice as often as the subject there. The
+ * totals alone can mislead, because an incident at a low weight counts mostly against stable.
+ */
+const doesStepContradictBetter = ({ state: { step } }: ScoredMetric, subject: VersionRole): boolean => {
+  const reference = step[getOtherVersion(subject)];
+  return reference.requests > 0 && computeFailureRatio(reference) <= BETTER.factor * computeFailureRatio(step[subject]);
 };
 
 const NO_USEFUL_BOUND_TEXT = 'Too few requests to rule out a regression';

@@ -81,12 +81,14 @@ const judgeCanary = (windows: ServiceWindows, previous: ServiceAnswer | null): S
 
   const isClearlyDegraded = (counts: RequestCounts): boolean =>
     counts.failures >= MIN_FAILURES.alone && isClearlyAbove(counts, limit, dispersion);
+  // Either window can rule out chance, but a canary whose newest scrapes are within the limit is not degraded.
   const isFailingNow = computeFailureRatio(canary) > limit;
   if (isFailingNow && [canary, canarySinceOnset].some(isClearlyDegraded)) return 'degraded';
   if (previous?.canary === 'healthy') return 'healthy';
 
   const isWithinLimit = computeFailureRatio(canarySinceOnset) <= limit;
   const stableRatio = Math.min(MAX_COMPARED_RATIO, computeFailureRatio(stable));
+  // Differing from stable only counts while stable is clearly broken, and not while it has too few requests to tell.
   const isUnlikeStable =
     isStableBroken(windows) && scoreDistance(canarySinceOnset, stableRatio, dispersion) >= MIN_LOG_ODDS_HEALTHY;
   return isWithinLimit && isUnlikeStable ? 'healthy' : 'unknown';
@@ -94,19 +96,19 @@ const judgeCanary = (windows: ServiceWindows, previous: ServiceAnswer | null): S
 
 /**
  * Returns how the service is degraded, or null if stable is as healthy as before the release. `previous` is the last
- * answer. It stands until requests show otherwise, because stable has none while the canary has all traffic.
+ * answer. It stands until requests show otherwise, because stable has none while the canary has all traffic. `ratio`
+ * is the peak so far: of the pooled requests while both versions are degraded, and otherwise of stable's.
  */
 export const findDegradation = (windows: ServiceWindows, previous: ServiceAnswer | null): ServiceAnswer | null => {
   const { limit, stable, canary } = windows;
   const service = addRequestCounts(canary, stable);
-  const earlierRatio = previous?.ratio ?? 0;
-  if (areBothDegraded(windows))
-    return { canary: 'degraded', ratio: Math.max(earlierRatio, computeFailureRatio(service)) };
+  const peakRatio = previous?.ratio ?? 0;
+  if (areBothDegraded(windows)) return { canary: 'degraded', ratio: Math.max(peakRatio, computeFailureRatio(service)) };
   if (isStableBroken(windows))
-    return { canary: judgeCanary(windows, previous), ratio: Math.max(earlierRatio, computeFailureRatio(stable)) };
+    return { canary: judgeCanary(windows, previous), ratio: Math.max(peakRatio, computeFailureRatio(stable)) };
 
-  if (previous === null || hasRecovered(stable, limit, earlierRatio)) return null;
+  if (previous === null || hasRecovered(stable, limit, peakRatio)) return null;
   // The pooled requests can end only a shared degradation. A healthy canary with most traffic hides a broken stable.
-  if (previous.canary === 'degraded' && hasRecovered(service, limit, earlierRatio)) return null;
-  return { canary: judgeCanary(windows, previous), ratio: earlierRatio };
+  if (previous.canary === 'degraded' && hasRecovered(service, limit, peakRatio)) return null;
+  return { canary: judgeCanary(windows, previous), ratio: peakRatio };
 };

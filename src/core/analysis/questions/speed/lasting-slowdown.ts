@@ -20,7 +20,7 @@ type PodHistories = readonly (readonly PodPeriod[])[];
 
 const getAge = (periods: readonly PodPeriod[]): number => (periods[0]?.age ?? 0) + sumPeriods(periods, 'requests');
 
-/** Returns the pods' latency as a multiple of stable's, between two shares of each pod's age. */
+/** Returns the pods' latency as a multiple of stable's, between two shares of each pod's age, or 1 without data. */
 const measurePartOfLife = (pods: PodHistories, from: number, to: number): SymptomLevel => {
   let requests = 0;
   let latency = 0;
@@ -70,7 +70,10 @@ export interface SlowCanary {
   readonly canHoldLonger: boolean;
 }
 
-/** Returns the experiment that must come next, or null if the slowness is no reason for doubt. */
+/**
+ * Returns the experiment that must come next, or null if the slowness is no reason for doubt. A `hold` lets pods age
+ * that may still get faster. Once they cannot, or the time is up, a `control` shows whether the old version is as slow.
+ */
 export const chooseSlowdownExperiment = (canary: SlowCanary): 'hold' | 'control' | null => {
   const { pods, rolloutRequests, isWithinWarmUp, canHoldLonger } = canary;
   if (pods.some(isPodFast)) return null;

@@ -48,7 +48,8 @@ const computeMeanMs = (results: readonly LoadRequestResult[]): Ms =>
 
 /**
  * Adds one round of successful responses. Only the canary's oldest pods count, because a cold pod that joins them would
- * look like a slowdown that grows. A round is one sample, because a pause delays all of its requests at once.
+ * look like a slowdown that grows. A round is one sample, because a pause delays all of its requests at once. A round
+ * without a response from both stable and those pods changes nothing. `podsSince` is when those pods started.
  */
 export const addLatencyRound = (
   before: LoadLatency | undefined,
@@ -87,6 +88,7 @@ export const computeLoadMeans = (windows: readonly LatencyWindow[]): LoadMeans |
   if (rounds === 0) return null;
   const canary = canaryMs / rounds;
   const stable = stableMs / rounds;
+  // This is E[d²] - E[d]², which rounding can take below 0. A single round shows no spread, so its `variance` is 0.
   const varianceOfRound = Math.max(0, squaredDifferences / rounds - (canary - stable) ** 2);
   return { rounds, canary, stable, variance: varianceOfRound / Math.max(1, rounds - 1) };
 };
@@ -125,6 +127,7 @@ export const findLoadSlowdown = (windows: readonly LatencyWindow[]): LoadSlowdow
   const earlier = computeLoadMeans(windows.slice(0, middle));
   const later = computeLoadMeans(windows.slice(middle));
   if (later === null || !isSlower(later)) return null;
+  // A single window has no earlier half, so it cannot show whether the slowdown fades.
   if (earlier === null) return { kind: 'warming', means: later };
 
   const rounds = earlier.rounds + later.rounds;

@@ -8,7 +8,7 @@ import { RELEVANT_SLOWDOWN } from '../../statistics/tolerances.ts';
 import type { RouteLatency } from '../../windows/route-latencies.ts';
 import { computeAddedLatency, listRouteLatencies } from '../../windows/route-latencies.ts';
 import type { AnalysisContext, ScoredMetric } from '../scored-metric.ts';
-import { compareMeanLatency } from './mean-latency.ts';
+import { ALL_ROUTES, compareMeanLatency } from './mean-latency.ts';
 import { getMeanSlowdown, MIN_SLOWDOWN_REQUESTS } from './slowdown.ts';
 
 /** Formats a latency that is in the histogram's unit, as milliseconds if that unit is known. */
@@ -19,13 +19,13 @@ const formatLatency = (spec: PlannedLatency, value: number): string => {
 
 /**
  * Returns the text that follows "mean latency", such as " on `/cart`: canary 80 ms, stable 40 ms". It has the means of
- * the slowdown, or else the recent means of all routes.
+ * the slowdown, or else the recent means of all routes. Without any means, it is ": not measured yet".
  */
 export const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
   const { spec, state } = metric;
   const means = getMeanSlowdown(metric.slowdown) ?? compareMeanLatency(state.latencyProfiles?.decayedCounts ?? {});
   if (spec.kind !== 'latency' || means === null) return ': not measured yet';
-  const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
+  const where = means.route === ALL_ROUTES ? '' : ` on ${quoteRouteLabel(means.route)}`;
   const [canary, stable] =
     versionUnderTest === 'canary' ? [means.testedMean, means.referenceMean] : [means.referenceMean, means.testedMean];
   return `${where}: canary ${formatLatency(spec, canary)}, stable ${formatLatency(spec, stable)}`;
@@ -39,10 +39,13 @@ export const describeMeanLatency = (metric: ScoredMetric, context: AnalysisConte
 
 const computeSlowdownFactor = ({ canaryMean, stableMean }: RouteLatency): number => canaryMean / stableMean;
 
-/** Returns the route that has slowed down far more than every other, if it also causes most of the added latency. */
+/**
+ * Returns the one of several routes that has slowed down far more than the others and adds most of the latency, or
+ * null. Beside a route at 1.5 times stable's mean, it needs 6 times. Faster routes count as unchanged, so it needs 4.
+ */
 const findSlowRoute = (routes: readonly RouteLatency[]): RouteLatency | null => {
   const [slowest, ...others] = routes.toSorted((a, b) => computeSlowdownFactor(b) - computeSlowdownFactor(a));
-  if (slowest === undefined || slowest.route === '' || others.length === 0) return null;
+  if (slowest === undefined || slowest.route === ALL_ROUTES || others.length === 0) return null;
   const minFactor = RELEVANT_SLOWDOWN.gross * Math.max(1, ...others.map(computeSlowdownFactor));
   const addedByOthers = sumBy(others, (route) => computeAddedLatency(route));
   return computeSlowdownFactor(slowest) >= minFactor && computeAddedLatency(slowest) > addedByOthers ? slowest : null;

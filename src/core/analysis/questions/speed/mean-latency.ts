@@ -21,6 +21,9 @@ const SPREAD_WITHOUT_BUCKETS = 1;
 /** The lower confidence bound of an increase is this many standard errors below it. */
 const STANDARD_ERRORS = 3;
 
+/** The route name of figures that belong to no single route, such as the mean over all routes. */
+export const ALL_ROUTES = '';
+
 /** Returns the smallest increase of a mean that matters: 30% of it, and at least `floor`, in the mean's unit. */
 export const computeMinIncrease = (mean: number, floor: number): number =>
   Math.max(floor, (RELEVANT_SLOWDOWN.factor - 1) * mean);
@@ -33,7 +36,6 @@ export const isIncreaseConfirmed = (increase: number, variance: number, minIncre
   computeLowerConfidenceBound(increase, variance) >= minIncrease / 2;
 
 export interface MeanLatencyComparison {
-  /** An empty route means all routes. */
   readonly route: string;
   readonly requests: number;
   readonly testedMean: number;
@@ -46,13 +48,14 @@ export interface MeanLatencyComparison {
 
 /**
  * Returns the mean and variance of one version's latency on a route. `toKey` selects that version's sums. The variance
- * is E[x²] - E[x]², with each request at the middle of its bucket.
+ * is E[x²] - E[x]², with each request at the middle of its bucket, and at least that of an assumed spread.
  */
 const measureRouteLatency = (profile: RouteCounts, route: string, toKey: (countName: string) => string) => {
   const requests = getRouteCount(profile, REQUESTS_KEY, route);
   const getPerRequest = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
   const mean = getPerRequest(LATENCY_SUM_KEY);
   const bucketVariance = getPerRequest(VARIANCE_KEYS.squares) - getPerRequest(VARIANCE_KEYS.sum) ** 2;
+  // The sums of the version under test decide for both versions whether the histogram has buckets.
   const hasBuckets = getRouteCount(profile, VARIANCE_KEYS.sum, route) > 0;
   const minSpread = hasBuckets ? MIN_RELATIVE_SPREAD : SPREAD_WITHOUT_BUCKETS;
   return { mean, variance: Math.max(bucketVariance, (minSpread * mean) ** 2) };
@@ -84,7 +87,7 @@ export const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]):
   const requests = sumBy(routes, (route) => route.requests);
   const getShare = (route: MeanLatencyComparison): number => route.requests / requests;
   return {
-    route: '',
+    route: ALL_ROUTES,
     requests,
     testedMean: sumBy(routes, (route) => getShare(route) * route.testedMean),
     referenceMean: sumBy(routes, (route) => getShare(route) * route.referenceMean),
@@ -104,6 +107,6 @@ export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison 
  * very slow requests.
  */
 export const computeWarmUpAllowance = (profile: RouteCounts): number => {
-  const multiplesOfMean = getRouteCount(profile, WARM_UP_KEY, '');
+  const multiplesOfMean = getRouteCount(profile, WARM_UP_KEY, ALL_ROUTES);
   return multiplesOfMean === 0 ? 0 : multiplesOfMean * (compareMeanLatency(profile)?.referenceMean ?? 0);
 };

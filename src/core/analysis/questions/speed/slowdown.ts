@@ -8,6 +8,7 @@ import { REQUESTS_KEY, toSlowCountKey } from '../../../../base/model/count-keys.
 import type { LatencyProfiles } from '../../../../base/model/metric.ts';
 import type { PlannedLatency } from '../../../../base/model/planned-metric.ts';
 import { getRouteCount, listCountedBounds, type RouteCounts, sumOverRoutes } from '../../../../base/model/readings.ts';
+import { isPresetCheckEnabled } from '../../../../base/model/signals.ts';
 import type { WarmUp } from '../../../../base/model/warm-up.ts';
 import { getMsPerHistogramUnit } from '../../counting/histograms.ts';
 import { computeKlDivergence } from '../../statistics/evidence.ts';
@@ -16,6 +17,7 @@ import { MIN_SHARE_OF_BROKEN_ROUTE, RELEVANT_SLOWDOWN } from '../../statistics/t
 import { toReferenceVersionCountKey } from '../../windows/latency-profiles.ts';
 import { assumeRouteFactor } from '../../windows/warm-up.ts';
 import {
+  ALL_ROUTES,
   combineRouteLatencies,
   computeLowerConfidenceBound,
   computeMinIncrease,
@@ -28,8 +30,8 @@ import {
 /** A slow latency tail only counts as a slowdown if it contains at least this share of the requests. */
 const MIN_TAIL_SHARE = 0.005;
 export const MIN_SLOWDOWN_REQUESTS = 5;
-/** The log-likelihood ratios at which too many requests are significant, in the tail and above the user's `bound`. */
-const MIN_LOG_ODDS = { tail: Math.log(1000), bound: Math.log(5) } as const;
+/** The log-likelihood ratios at which slow requests are too many: in the tail, beside repairs, and above `bound`. */
+const MIN_LOG_ODDS = { tail: Math.log(1000), unrepaired: Math.log(1000), bound: Math.log(5) } as const;
 /** A repaired request may take a second on the canary, or this multiple of stable's mean if that is longer. */
 const MAX_REPAIRED_LATENCY = { ms: 1_000, factor: 10 } as const;
 /** Beside a repair and at the user's `bound`, slow requests may number `factor` times the expected ones + `plus`. */
@@ -37,9 +39,9 @@ const REPAIR_MARGIN = { factor: 1.2, plus: 1 } as const;
 const BOUND_MARGIN = { factor: 1.1, plus: 0.5 } as const;
 
 export type Slowdown =
-  /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
+  /** The mean latency of both versions, in the histogram's unit. The `route` can be `ALL_ROUTES`. */
   | { readonly kind: 'mean'; readonly route: string; readonly testedMean: number; readonly referenceMean: number }
-  /** Too many requests exceed a latency bound that the other version's requests stay below. */
+  /** Too many requests exceed the user's `bound`, or a bucket bound that the other version's requests stay below. */
   | { readonly kind: 'tail' };
 
 /**
@@ -56,7 +58,10 @@ export const getMeanSlowdown = (state: SlowdownState | null): Extract<Slowdown, 
 };
 
 /** Returns the route if the slowdown is in the mean latency of one route, or null. */
-export const getSlowedRoute = (state: SlowdownState | null): string | null => getMeanSlowdown(state)?.route || null;
+export const getSlowedRoute = (state: SlowdownState | null): string | null => {
+  const slowdown = getMeanSlowdown(state);
+  return slowdown === null || slowdown.route === ALL_ROUTES ? null : slowdown.route;
+};
 
 /** For each route that the canary repairs, the share of its requests that only stable fails. */
 type RepairedShares = ReadonlyMap<string, number>;
@@ -91,7 +96,7 @@ const buildSlowdownThreshold = (
     repairedShares,
     routeFactors,
     maxRepairedLatency: msPerUnit === null ? 0 : MAX_REPAIRED_LATENCY.ms / msPerUnit,
-    minUnrepairedScore: MIN_LOG_ODDS.tail,
+    minUnrepairedScore: MIN_LOG_ODDS.unrepaired,
   };
 };
 
@@ -104,14 +109,14 @@ const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] => 
 };
 
 const countSlowRequests = (profile: RouteCounts, bound: number): number =>
-  getRouteCount(profile, toSlowCountKey(bound), '');
+  getRouteCount(profile, toSlowCountKey(bound), ALL_ROUTES);
 
 /**
  * Counts the requests that the other version did not serve successfully within a bound. Besides its slow requests,
  * these are the ones that it fails and the version under test does not.
  */
 const countReferenceMisses = (profile: RouteCounts, bound: number, repairedShares: RepairedShares): number => {
-  let misses = getRouteCount(profile, toReferenceVersionCountKey(toSlowCountKey(bound)), '');
+  let misses = getRouteCount(profile, toReferenceVersionCountKey(toSlowCountKey(bound)), ALL_ROUTES);
   for (const [route, share] of repairedShares) misses += share * getRouteCount(profile, REQUESTS_KEY, route);
   return misses;
 };
@@ -170,29 +175,48 @@ const toMeanSlowdown = ({ route, testedMean, referenceMean }: MeanLatencyCompari
   referenceMean,
 });
 
-/** Returns a slowdown of the mean over all routes or, with `byRoute`, of the first slow route. Otherwise null. */
-const findMeanLatencySlowdown = (
-  profile: RouteCounts,
-  threshold: SlowdownThreshold,
-  byRoute: boolean,
-): Slowdown | null => {
+interface ProfileMeans {
+  readonly routes: readonly MeanLatencyComparison[];
+  readonly overall: MeanLatencyComparison;
+  /** The extra latency per request that a warm-up may explain, as a mean over all routes. */
+  readonly warmUpLatency: number;
+}
+
+/** Returns both versions' means on each comparable route and over all of them, or null without such a route. */
+const compareMeans = (profile: RouteCounts, threshold: SlowdownThreshold): ProfileMeans | null => {
   const routes = listComparableRoutes(profile, threshold);
   if (routes.length === 0) return null;
-  const allRoutes = combineRouteLatencies(routes);
-  const warmUpLatency = computeWarmUpAllowance(profile) / allRoutes.requests;
-  // A route gets its own multiple of the warm-up. The empty route stands for all requests, so its multiple is 1.
-  const routeFactors = new Map([...Object.entries(threshold.routeFactors ?? {}), ['', 1]]);
-  const isRouteSlower = (comparison: MeanLatencyComparison): boolean => {
-    const assumedFactor = assumeRouteFactor(comparison.referenceMean, allRoutes.referenceMean);
-    return isMeanSlower(comparison, warmUpLatency * (routeFactors.get(comparison.route) ?? assumedFactor), threshold);
-  };
+  const overall = combineRouteLatencies(routes);
+  return { routes, overall, warmUpLatency: computeWarmUpAllowance(profile) / overall.requests };
+};
 
-  const [slowRoute, ...otherSlowRoutes] = byRoute ? routes.filter(isRouteSlower) : [];
-  // If a single minor route is slow, that route is reported, even though it also raises the overall mean.
-  const isOneMinorRoute =
-    slowRoute !== undefined && otherSlowRoutes.length === 0 && slowRoute.requests < allRoutes.requests / 2;
-  if (!isOneMinorRoute && isMeanSlower(allRoutes, warmUpLatency, threshold)) return toMeanSlowdown(allRoutes);
-  return slowRoute === undefined ? null : toMeanSlowdown(slowRoute);
+/** Returns a route's multiple of the overall warm-up. Unless it was measured, a route with twice the mean gets 2. */
+const getWarmUpFactor = (
+  { route, referenceMean }: MeanLatencyComparison,
+  overall: MeanLatencyComparison,
+  { routeFactors = {} }: SlowdownThreshold,
+): number => {
+  if (route === ALL_ROUTES) return 1;
+  const measuredFactor = Object.hasOwn(routeFactors, route) ? routeFactors[route] : undefined;
+  return measuredFactor ?? assumeRouteFactor(referenceMean, overall.referenceMean);
+};
+
+const findSlowdownOfAllRoutes = ({ overall, warmUpLatency }: ProfileMeans, threshold: SlowdownThreshold) =>
+  isMeanSlower(overall, warmUpLatency, threshold) ? toMeanSlowdown(overall) : null;
+
+/**
+ * Returns the slowdown of the overall mean, or else of the first slow route, or null. If just one route is slow and has
+ * under half of the requests, it comes first, because it says more than the overall mean that it raises.
+ */
+const findSlowdownOfAnyRoute = (means: ProfileMeans, threshold: SlowdownThreshold): Slowdown | null => {
+  const { routes, overall, warmUpLatency } = means;
+  const overallSlowdown = findSlowdownOfAllRoutes(means, threshold);
+  const [slowRoute, ...otherSlowRoutes] = routes.filter((route) =>
+    isMeanSlower(route, warmUpLatency * getWarmUpFactor(route, overall, threshold), threshold),
+  );
+  if (slowRoute === undefined) return overallSlowdown;
+  const isOneMinorRoute = otherSlowRoutes.length === 0 && slowRoute.requests < overall.requests / 2;
+  return isOneMinorRoute || overallSlowdown === null ? toMeanSlowdown(slowRoute) : overallSlowdown;
 };
 
 /**
@@ -210,13 +234,15 @@ const isTailSlower = (
   if (slowRequests < Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * requests)) return false;
 
   const expected = countReferenceMisses(profile, lowerBound, repairedShares);
-  // The margin is 50% of `expected`, but at most 2% of all requests, because long polls can make `expected` very large.
+  // The margin is one request plus 50% of `expected`. That part is at most 2% of all requests, because long polls can
+  // make `expected` very large. Of 1,000 requests, 20 expected ones allow 31, and 200 allow 221.
   const margin = Math.min(expected / 2, requests / 50) + 1;
   // A warm-up must add at least the gap between the bounds to each request that it moves across both.
   const slowedByWarmUp = computeWarmUpAllowance(profile) / (bound - lowerBound);
   const allowed = expected + margin + slowedByWarmUp;
   if (slowRequests <= allowed) return false;
-  const logOdds = requests * computeKlDivergence(Math.min(1, slowRequests / requests), allowed / requests);
+  const slowShare = Math.min(1, slowRequests / requests);
+  const logOdds = requests * computeKlDivergence(slowShare, allowed / requests);
   return certainty === 'estimated' || logOdds >= MIN_LOG_ODDS.tail;
 };
 
@@ -237,10 +263,12 @@ const findSlowdownAboveBound = (
   bound: number,
   { certainty, repairedShares }: SlowdownThreshold,
 ): Slowdown | null => {
-  // A warm-up is assumed to add at least a quarter of the bound to each request that it makes slow.
+  // A warm-up is assumed to add at least a quarter of the bound to each request that it makes slow. With a bound of
+  // 200 ms, an allowance of one second thus excuses 20 requests. A smaller part would excuse more.
   const slowedByWarmUp = computeWarmUpAllowance(profile) / (bound / 4);
   const expected = countReferenceMisses(profile, bound, repairedShares) + slowedByWarmUp;
   const allowed = BOUND_MARGIN.factor * expected + BOUND_MARGIN.plus;
+  // The score is above 0 for any excess, which is enough for an estimate.
   const minLogOdds = certainty === 'estimated' ? 0 : MIN_LOG_ODDS.bound;
   return scorePoissonExcess(countSlowRequests(profile, bound), allowed) > minLogOdds ? { kind: 'tail' } : null;
 };
@@ -260,8 +288,11 @@ const findRelevantSlowdown = (
     const isOnlyBound = latencyBounds.every((analysedBound) => analysedBound === bound);
     if (slowdown !== null || isOnlyBound) return slowdown;
   }
-  const byRoute = signals !== undefined && !signals.disabledChecks.includes('per-route');
-  return findMeanLatencySlowdown(profile, threshold, byRoute) ?? findTailLatencySlowdown(profile, threshold);
+  const checksEachRoute = isPresetCheckEnabled(signals, 'per-route');
+  const findMeanSlowdown = checksEachRoute ? findSlowdownOfAnyRoute : findSlowdownOfAllRoutes;
+  const means = compareMeans(profile, threshold);
+  const meanSlowdown = means === null ? null : findMeanSlowdown(means, threshold);
+  return meanSlowdown ?? findTailLatencySlowdown(profile, threshold);
 };
 
 /** Returns a confirmed increase of the mean over all routes, whatever the evidence score and the age of the pods. */
@@ -269,7 +300,11 @@ export const findOverallSlowdown = (
   spec: PlannedLatency,
   profile: RouteCounts,
   repairedShares: RepairedShares,
-): Slowdown | null => findMeanLatencySlowdown(profile, buildSlowdownThreshold(spec, repairedShares), false);
+): Slowdown | null => {
+  const threshold = buildSlowdownThreshold(spec, repairedShares);
+  const means = compareMeans(profile, threshold);
+  return means === null ? null : findSlowdownOfAllRoutes(means, threshold);
+};
 
 export interface SlowdownContext {
   readonly latencyBounds: readonly (number | null)[];
@@ -284,9 +319,11 @@ export interface SlowdownContext {
 }
 
 /**
- * Returns whether the subject has a slowdown that matters, and whether it lasts. It lasts if the requests since the
- * pods last got faster (`settledCounts`) confirm it, or if the recent ones (`decayedCounts`) still show it after the
- * maximum hold time. While a warm-up may explain it, it is only `warming`.
+ * Returns whether the subject has a slowdown that matters, and whether it lasts. The first profile to show one decides:
+ * 1. `settledCounts` has the requests since the pods last got faster. A confirmed slowdown there is `lasting` at once.
+ * 2. `decayedCounts` has the recent requests. A slowdown there is `warming` until the maximum hold time has elapsed.
+ * 3. `allCounts` takes the place of the recent requests if these look slow, but are too few to be significant.
+ * No slowdown is `lasting` while the pods may still warm up.
  */
 export const classifySlowdown = (
   spec: PlannedLatency,
@@ -297,20 +334,20 @@ export const classifySlowdown = (
   const find = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null =>
     findRelevantSlowdown(spec, latencyBounds, profile, threshold);
   const confirmed = buildSlowdownThreshold(spec, context.repairedShares ?? NO_REPAIRS, context.routeFactors);
-  const settledSlowdown = find(settledCounts, confirmed);
-  if (settledSlowdown !== null && !mayStillWarmUp) return { kind: 'lasting', slowdown: settledSlowdown };
+  const settledSlowdown = mayStillWarmUp ? null : find(settledCounts, confirmed);
+  if (settledSlowdown !== null) return { kind: 'lasting', slowdown: settledSlowdown };
 
-  // The weight is also held while it is unclear how large a slowdown is, or whether repaired requests explain it.
+  // A suspicion is enough to hold the weight, and repairs lose their excuse at the first excess of slow requests. After
+  // the hold, a slowdown can fail the rollout, so it must be confirmed.
   const suspected: SlowdownThreshold = { ...confirmed, certainty: 'suspected', minUnrepairedScore: 0 };
   const threshold = hasReachedMaxHold ? confirmed : suspected;
+  const canBeLasting = hasReachedMaxHold && !mayStillWarmUp;
   const recentSlowdown = find(decayedCounts, threshold);
-  // The recent requests may be too few to be significant. If they look slow, all requests may confirm that.
-  const looksSlow = find(decayedCounts, { ...threshold, certainty: 'estimated' }) !== null;
-  const slowdown = recentSlowdown ?? (looksSlow ? find(allCounts, threshold) : null);
-  if (slowdown === null) return { kind: 'none' };
+  if (recentSlowdown !== null) return { kind: canBeLasting ? 'lasting' : 'warming', slowdown: recentSlowdown };
 
-  // The requests from a finished warm-up cannot show that a slowdown lasts.
-  const restsOnOldRequests = recentSlowdown === null;
-  const mayBeWarmUp = mayStillWarmUp || (restsOnOldRequests && hasPodWarmedUp);
-  return { kind: hasReachedMaxHold && !mayBeWarmUp ? 'lasting' : 'warming', slowdown };
+  const doRecentRequestsLookSlow = find(decayedCounts, { ...threshold, certainty: 'estimated' }) !== null;
+  const slowdown = doRecentRequestsLookSlow ? find(allCounts, threshold) : null;
+  if (slowdown === null) return { kind: 'none' };
+  // If a pod has warmed up, `allCounts` includes its slow start, which cannot show that a slowdown lasts.
+  return { kind: canBeLasting && !hasPodWarmedUp ? 'lasting' : 'warming', slowdown };
 };

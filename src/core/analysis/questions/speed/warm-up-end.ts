@@ -13,7 +13,7 @@ const MIN_AGE_GROUPS = 5;
 
 /** The old version's latency must have fallen by this factor more than the canary's. */
 const MIN_LAG = 1.25;
-/** A canary whose latency has risen counts as if it had risen by this factor, so the old version's must still fall. */
+/** A rise of the canary's latency counts as at most this factor, so that the old version's must still have fallen. */
 const MAX_COUNTED_RISE = 1.05;
 
 /** Returns the latency as a multiple of stable's, for the requests between two ages of a pod. */
@@ -23,6 +23,9 @@ const measureLevel = (extraLatency: readonly number[], from: number, to: number)
 /**
  * Returns the canary's latency as a multiple of stable's if it stays slow, although the old version got faster at the
  * same age. Otherwise returns null. Both arguments are extra latencies by age group, where 0.5 is 1.5 times stable's.
+ *
+ * For example, the old version was measured for 160 requests and the canary for 320. Both have level 4 in their first
+ * 80. The old version falls to 2 in its next 80, and is expected at 1.5 from 160 to 320. A canary still at 4 gives 4.
  */
 export const findMissedWarmUp = (canary: readonly number[], oldVersion: readonly number[]): number | null => {
   const sharedGroups = Math.min(canary.length, oldVersion.length);
@@ -30,20 +33,24 @@ export const findMissedWarmUp = (canary: readonly number[], oldVersion: readonly
   const sharedAge = getAgeAfterGroups(sharedGroups);
   const canaryAge = getAgeAfterGroups(canary.length);
 
-  // A change is the latency in the later half of a life over that in the earlier half, so 0.5 means twice as fast.
-  const canaryLevel = measureLevel(canary, canaryAge / 2, canaryAge);
-  const canaryChange = canaryLevel / measureLevel(canary, 0, sharedAge / 2);
+  // The early levels cover the same ages. The canary's late level is its newest, so it gets all its time to improve.
+  const canaryEarlyLevel = measureLevel(canary, 0, sharedAge / 2);
+  const canaryLateLevel = measureLevel(canary, canaryAge / 2, canaryAge);
+  const oldEarlyLevel = measureLevel(oldVersion, 0, sharedAge / 2);
+  const oldLateLevel = measureLevel(oldVersion, sharedAge / 2, sharedAge);
+  // If the canary is older, this level is extrapolated: the old version's extra latency halves with each further group.
+  const oldLevelAtCanaryAge = measureLevel(oldVersion, canaryAge / 2, canaryAge);
+
+  // A change of 0.5 means twice as fast.
+  const canaryChange = canaryLateLevel / canaryEarlyLevel;
+  const oldChange = oldLateLevel / oldEarlyLevel;
   const isCanaryGettingFaster = canaryChange < MAX_IMPROVED_SHARE;
-  if (isCanaryGettingFaster) return null;
-
-  const oldChange = measureLevel(oldVersion, sharedAge / 2, sharedAge) / measureLevel(oldVersion, 0, sharedAge / 2);
   const didOldVersionStaySlowToo = MIN_LAG * oldChange > Math.min(MAX_COUNTED_RISE, canaryChange);
-  if (didOldVersionStaySlowToo) return null;
+  if (isCanaryGettingFaster || didOldVersionStaySlowToo) return null;
 
-  // Equal pods differ in speed, so the relevant factor must remain after the sampling error is taken off.
-  const samplingError = computeSignificantFactor(canaryAge / 2, sharedAge / 2);
-  const oldLevel = measureLevel(oldVersion, canaryAge / 2, canaryAge);
-  return canaryLevel / samplingError >= RELEVANT_SLOWDOWN.factor * oldLevel ? canaryLevel : null;
+  // The relevant factor must remain after taking off what chance explains, given the requests in both late levels.
+  const chanceFactor = computeSignificantFactor(canaryAge / 2, sharedAge / 2);
+  return canaryLateLevel / chanceFactor >= RELEVANT_SLOWDOWN.factor * oldLevelAtCanaryAge ? canaryLateLevel : null;
 };
 
 export const hasCanaryMissedWarmUp = ({ canaryExtraLatency = [], warmUp }: Control): boolean =>
