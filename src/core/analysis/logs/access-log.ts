@@ -31,11 +31,13 @@ export interface LoggedRequest extends RequestLine {
  * and the status when it ends (lib/log-controller.js). `openPaths` holds the paths of the requests in between.
  */
 const trackOpenRequest = (openPaths: Map<string, string>, fields: LogFields): string | null => {
+  // Each process numbers its own requests, and several may write to one log.
   const id = `${fields.get('pid')} ${fields.get('reqid')}`.slice(0, MAX_REQUEST_ID_LENGTH);
   const path = fields.has('reqid') ? findRequestPath(fields) : null;
   if (path !== null && !openPaths.has(id)) openPaths.set(id, path);
-  const [oldestId = ''] = openPaths.keys();
-  if (openPaths.size > MAX_OPEN_REQUESTS) openPaths.delete(oldestId);
+  // A request that hangs never ends, so the oldest is forgotten.
+  const [oldestId] = openPaths.keys();
+  if (oldestId !== undefined && openPaths.size > MAX_OPEN_REQUESTS) openPaths.delete(oldestId);
   const endsRequest = fields.has('responsetime');
   if (!endsRequest) return null;
   const startedPath = openPaths.get(id) ?? null;
@@ -106,6 +108,7 @@ export interface AccessLogLines {
   readonly users: readonly LoggedRequest[];
   /** All requests, including probes and scrapes. */
   readonly requests: readonly LoggedRequest[];
+  /** True if a request was taken for one of the probes in the pod's spec. Other health checks do not count. */
   readonly hasProbes: boolean;
 }
 
@@ -114,7 +117,8 @@ type DueProbesByPath = Map<string, { readonly at: Ms; readonly count: number }>;
 
 /**
  * Takes one of the probes that are due on a path, and returns false if none is. This is a token bucket, which fills at
- * the probes' rate and holds two of each.
+ * the probes' rate and holds two of each, so that a late probe and the next one are both recognised. Startup probes add
+ * nothing, because they have stopped by the time that the pod is ready.
  */
 const takeDueProbe = (dueProbes: DueProbesByPath, path: string, at: Ms, probes: readonly PodProbe[]): boolean => {
   const maxCount = 2 * probes.length;
@@ -137,11 +141,15 @@ const isProbe = (request: LoggedRequest, { probes, readySince }: ProbedPod, dueP
   if (userAgent?.startsWith('kube-probe') || isProbeRoute(path)) return true;
   // A pod has no users until it is ready. The time of that condition is rounded down to seconds.
   if (readySince === null || at < readySince + READY_TIME_PRECISION_MS) return true;
-  // Without a user agent, a path such as `/` has probes and users. As many successes as are due count as probes.
+  // On a path such as `/`, a request from curl, wget or an unknown agent may be a probe or a user. As many successes
+  // as are due count as probes. A failure always counts as a user's, so that none is hidden.
   return status < 400 && takeDueProbe(dueProbes, path, at, pathProbes);
 };
 
-/** Creates a reader for one log. Each call takes the lines that follow those of the last call. */
+/**
+ * Creates a reader that finds the requests in one log. Each call takes the lines that follow those of the last call.
+ * `users` leaves out the pod's own probes, and then any other request to a health route or from a known machine.
+ */
 export const createAccessLogReader = (): ((lines: readonly LogLine[], pod: ProbedPod) => AccessLogLines) => {
   const parseLine = createRequestLineParser();
   const dueProbes: DueProbesByPath = new Map();

@@ -42,14 +42,13 @@ export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts
   const newLines = stampedLines.filter(({ at }) => at > cursor);
   // Old lines are parsed too, so that the rest of a stack trace is not taken for a new event.
   const events = findErrorEvents(stampedLines).filter(({ at }) => at > cursor);
-  const newestAt = Math.max(
-    cursor,
-    maxBy(newLines, ({ at }) => at),
-  );
+  const newestAt = newLines.length === 0 ? cursor : maxBy(newLines, ({ at }) => at);
 
+  // A response that was cut covers only the time between its first and last new line.
   const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
   const newLinesMs = newestAt - (newLines[0]?.at ?? newestAt);
   const readMs = isCut ? Math.min(getFullReadMs(period), newLinesMs) : getFullReadMs(period);
+  // Both times are at least 1 ms, because each becomes a divisor.
   const coverage = Math.max(1, readMs) / Math.max(1, period.durationMs);
   const errorLines = sumBy(events, (event) => event.lineCount);
   return {

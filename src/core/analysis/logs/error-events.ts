@@ -146,8 +146,10 @@ const addLineToRecord = (record: LogRecord, { at, text }: LogLine, kind: LineKin
   record.lines += 1;
   record.lastAt = at;
   if (kind === 'traceback') record.expects = 'exception';
+  // Java's `Caused by:` names the exception in the same line. Python's sentence is followed by another traceback.
   else if (kind === 'cause') record.expects = text.startsWith('Caused by') ? 'nothing' : 'trace';
   else if (kind === 'exception' || kind === 'plain') {
+    // A plain line only gets here after Python's frames, where it is an exception such as `KeyboardInterrupt`.
     record.exception = text;
     record.expects = 'nothing';
   }

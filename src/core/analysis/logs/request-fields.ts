@@ -54,10 +54,11 @@ const parseLogfmtFields = (text: string): LogFields | null => {
 
 const MAX_JSON_PREFIX_LENGTH = 200;
 
-/** Returns null if the line is neither JSON nor logfmt. Rails and zap's console encoder put a prefix before the JSON. */
+/** Returns null for a line that is neither JSON nor logfmt. Rails and zap's console encoder put a prefix first. */
 export const parseLogFields = (text: string): LogFields | null => {
   const start = text.slice(0, MAX_JSON_PREFIX_LENGTH).indexOf('{"');
   const isJson = start >= 0 && text.endsWith('}');
+  // Any text with a `=` would parse as logfmt, so only a line that names a method is tried.
   if (!isJson) return /method=/i.test(text) ? parseLogfmtFields(text) : null;
   if (!isLoggerPrefix(text.slice(0, start))) return null;
   const fields = new Map<string, string>();
@@ -121,11 +122,12 @@ const namesOutgoingLogger = (fields: LogFields, keys: readonly string[]): boolea
   keys.some((key) => OUTGOING_LOGGER_PATTERN.test(fields.get(key) ?? ''));
 
 /**
- * A line that names its client needs a clear sign. gin-contrib/zap logs a failed request with the handler's error as the
- * message, such as "failed to fetch user".
+ * True if a line describes a call that the app made, and not a request that it served. If the line names its client,
+ * vague signs do not count: gin-contrib/zap logs a failed request with a message such as "failed to fetch user".
  */
 const isOutgoingCall = (fields: LogFields): boolean => {
   const message = findLogMessage(fields);
+  // Istio names the cluster of an outgoing call `outbound|PORT|SUBSET|HOST`.
   if (fields.get('upstreamcluster')?.startsWith('outbound|')) return true;
   if (namesOutgoingLogger(fields, LOGGER_KEYS) || /^(?:outgoing|outbound|egress)\b/i.test(message)) return true;
   if (findField(fields, CLIENT_KEYS) !== undefined) return false;
@@ -185,6 +187,7 @@ const findDuration = (fields: LogFields): number | null => {
     const unitInKey = match.groups?.['unit'];
     // A field such as `time_ms` is usually a timestamp.
     const isTimestamp = key === `time${unitInKey}`;
+    // Echo's `latency_human` has its unit in the value, so a bare number there has none.
     if (isTimestamp || unitInKey === 'human' || !NUMBER_PATTERN.test(value)) continue;
     const unit = unitInKey === undefined ? findKnownUnit(fields, key, value) : toUnit(unitInKey);
     if (unit === null) continue;
@@ -195,7 +198,7 @@ const findDuration = (fields: LogFields): number | null => {
 };
 
 const findStatus = (fields: LogFields): number | null => {
-  // pino-http logs the status that it would have sent. Envoy logs 0 if it sent none.
+  // If the client gave up, pino-http logs the status that it would have sent, and Envoy logs 0.
   if (fields.get('msg') === 'request aborted' || (fields.get('responsecode') === '0' && fields.has('responseflags')))
     return STATUS_CLIENT_GAVE_UP;
   const code = STATUS_KEYS.map((key) => fields.get(key) ?? '').find((value) => /^[1-5]\d\d$/.test(value));
@@ -209,6 +212,7 @@ const findStatus = (fields: LogFields): number | null => {
 const identifyFormat = (fields: LogFields): string => {
   const statusKeyIndex = STATUS_KEYS.findIndex((key) => fields.has(key));
   const pathKeyIndex = PATH_KEYS.findIndex((key) => fields.has(key));
+  // The pattern also matches `time`, which is the line's timestamp.
   const hasDuration = fields.keys().some((key) => key !== 'time' && DURATION_KEY_PATTERN.test(key));
   return `fields ${statusKeyIndex},${pathKeyIndex} ${hasDuration}`;
 };
@@ -221,6 +225,7 @@ export const parseFieldsRequest = (fields: LogFields, startedPath: string | null
   const status = findStatus(fields);
   if (status === null || isOutgoingCall(fields)) return null;
   const path = findRequestPath(fields) ?? startedPath;
+  // Fastify's response line has no path. It is still a request if the line that started it was not read.
   const isFastifyResponse = fields.has('reqid') && fields.has('responsetime');
   if (path === null && !isFastifyResponse) return null;
   const userAgent = findField(fields, USER_AGENT_KEYS) ?? null;

@@ -112,6 +112,7 @@ export const parseTextRequest = (text: string): RequestLine | null => {
   for (const [format, pattern] of Object.entries(UNQUOTED_FORMATS)) {
     const { target = '', code, ms, duration = '' } = pattern.exec(text)?.groups ?? {};
     if (code === undefined) continue;
+    // php-fpm logs bare milliseconds or nothing, and the others a duration with its unit.
     const seconds = parseDurationWithUnit(ms === undefined ? duration : `${ms}ms`);
     return { format, status: Number(code), path: extractPath(target), userAgent: null, seconds };
   }

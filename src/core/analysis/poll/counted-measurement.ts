@@ -6,12 +6,18 @@ import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { RecognisedGate } from '../../../base/model/query-gate.ts';
 import { computeQueryValue, formatQueryValue } from '../../../base/model/query-value.ts';
-import { addRouteCounts, mergeRoutes, type RouteCounts, sumOverRoutes } from '../../../base/model/readings.ts';
+import {
+  addRouteCounts,
+  mergeRoutes,
+  type RouteCounts,
+  type ScrapeReading,
+  sumOverRoutes,
+} from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { formatCount, formatDuration, formatVersionName } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { mayUsersHaveBeenSubtracted, withAssumedProbesAsUsers } from '../counting/assumed-probes.ts';
+import { mayUsersHaveBeenSubtracted } from '../counting/assumed-probes.ts';
 import {
   addToQueryWindow,
   type CountsPerVersion,
@@ -51,7 +57,7 @@ const describeBreach = (gate: RecognisedGate, counts: ComparedCounts, subject: V
   const result = checkThresholds(gate, value, reference, subject);
   if (result.kind === 'fine') return null;
   if (result.kind === 'failed') return `${gate.isServiceWide ? "the service's" : subject} ${result.why}`;
-  // A relative threshold cannot be computed against 0, but any positive value exceeds it.
+  // The result is `unknown`. `max-increase` has no ratio to a reference of 0, but any positive value exceeds it.
   if (reference !== 0 || value <= 0) return null;
   const otherName = formatVersionName(getOtherVersion(subject));
   return `${subject} ${formatQueryValue(gate, value)} exceeds ${otherName}'s ${formatQueryValue(gate, 0)}`;
@@ -65,6 +71,9 @@ const formatRequestCounts = ({ formula }: RecognisedGate, counts: RouteCounts): 
   return `with ${formatCount(Math.min(requests, sumOverRoutes(counts, FAILED_KEY)))} of ${text} failing`;
 };
 
+/** This keeps the extrapolation finite if the last scrape is no later than the start of the window. */
+const MIN_ELAPSED_MS: Ms = 1_000;
+
 /**
  * Returns the best case for a window that has only just begun, in which all requests to come succeed at once. After 15s
  * of 60s, 100 requests get 300 more. A threshold applies to the whole window, so a few slow seconds must not fail a
@@ -77,11 +86,14 @@ const fillWithPerfectRequests = (
   windowMs: Ms,
 ): ComparedCounts => {
   const { plan, stage, step } = rollout;
+  // The window begins when the weight is verified, so the time that is left of it is unknown until then.
   if (stage.verifiedAt === null) return counts;
-  const fullMs = Math.min(windowMs, plan.timings.minWindowMs, plan.steps[step]?.intervalMs ?? windowMs);
-  const scrapedAt = metric.recentScrapes?.readings[metric.versionUnderTest].at(-1)?.to ?? 0;
-  const elapsedMs = Math.max(1_000, scrapedAt - stage.verifiedAt);
-  const requestsToCome = Math.max(0, fullMs / elapsedMs - 1) * sumOverRoutes(counts.subject, REQUESTS_KEY);
+  // A long range is only filled up to the step's interval or `minWindowMs`, so it gets fewer perfect requests.
+  const fillUpToMs = Math.min(windowMs, plan.timings.minWindowMs, plan.steps[step]?.intervalMs ?? windowMs);
+  const lastScrapeAt = metric.recentScrapes?.readings[metric.versionUnderTest].at(-1)?.to ?? stage.verifiedAt;
+  const elapsedMs = Math.max(MIN_ELAPSED_MS, lastScrapeAt - stage.verifiedAt);
+  const requestsToCome = Math.max(0, fillUpToMs / elapsedMs - 1) * sumOverRoutes(counts.subject, REQUESTS_KEY);
+  // These requests add nothing to the failures, the slow requests or the latency sum.
   const perfect = { [toCountKey(REQUESTS_KEY, '')]: requestsToCome };
   return { ...counts, subject: addRouteCounts([counts.subject, perfect]) };
 };
@@ -102,16 +114,15 @@ const describeBreachOverAllSteps = (rollout: Rollout, gate: RecognisedGate, coun
 const sumNewScrapes = (
   rollout: Rollout,
   gate: RecognisedGate,
-  name: string,
+  metricName: string,
   { canary, stable }: Readonly<Record<VersionRole, ScrapedReadings>>,
 ): CountsPerVersion => {
   // Requests that are only assumed to be probes count, as they do in Prometheus. They would distort a comparison of two
   // versions with different traffic, so a relative threshold leaves them out unless users are missing.
-  const countsAssumedProbes = !hasRelativeThreshold(gate) || mayUsersHaveBeenSubtracted(rollout, name);
-  const sum = (readings: ScrapedReadings['readings']): RouteCounts => {
-    const counted = countsAssumedProbes ? readings.map((each) => withAssumedProbesAsUsers(each, 'latency')) : readings;
-    return mergeRoutes(counted.map(({ counts }) => counts));
-  };
+  const countsAssumedProbes = !hasRelativeThreshold(gate) || mayUsersHaveBeenSubtracted(rollout, metricName);
+  const getCounts = ({ counts, assumedProbes }: ScrapeReading): RouteCounts =>
+    countsAssumedProbes && assumedProbes !== undefined ? addRouteCounts([counts, assumedProbes.counts]) : counts;
+  const sum = (readings: readonly ScrapeReading[]): RouteCounts => mergeRoutes(readings.map(getCounts));
   if (!gate.isServiceWide) return { canary: sum(canary.readings), stable: sum(stable.readings) };
   const wholeService = sum([...canary.readings, ...stable.readings]);
   return { canary: wholeService, stable: wholeService };
@@ -153,11 +164,15 @@ const hasMeasurementFailed = (
   { gate, window, windowMs, now, current, unjudged, release }: Measurement,
 ): boolean => {
   const subject = metric.versionUnderTest;
-  if (describeBreach(gate, current, subject) === null || isAwaitingFirstWeight(rollout, spec, metric)) return false;
+  if (describeBreach(gate, current, subject) === null) return false;
+  // The few requests of the trickle fail no measurement, unless they prove that the canary is broken.
+  if (isAwaitingFirstWeight(rollout, spec, metric)) return false;
   const intervalMs = Math.max(gate.intervalMs, rollout.plan.timings.counterIntervalMs);
-  if (now - (window.failedAt ?? 0) < intervalMs) return false;
+  const hasFailedRecently = now - (window.failedAt ?? 0) < intervalMs;
+  if (hasFailedRecently) return false;
   const bestCase = fillWithPerfectRequests(rollout, metric, unjudged, windowMs);
   if (describeBreach(gate, bestCase, subject) === null) return false;
+  // If one window has too few requests to be certain, all steps together may have enough.
   return isBreachCertain(gate, unjudged) || isBreachCertain(gate, release);
 };
 
@@ -181,10 +196,14 @@ const findOngoingBreach = (
   const why = `${reason}${formatFailedMeasurements(gate, metric)}`;
   if (now - since >= windowMs + rollout.plan.timings.noDataTimeoutMs)
     return { since, why: `${why}. It has not recovered in ${formatDuration(now - since)}`, isFinal: true };
+  // A breach over all steps alone fails no measurement, so only the timeout makes it final.
   return { since, why, isFinal: breachInWindow !== null && hasTooManyFailedMeasurements(gate, metric) };
 };
 
-/** Returns each version's value for the report. The tested version has none before its first user or breach. */
+/**
+ * Returns each version's value in the window. The subject has none until it has a user in this step, because its window
+ * may hold only probes. A value that breaks a threshold is always given, because it holds the weight.
+ */
 const computeLastValues = (metric: MetricState, { gate, current }: Measurement): MetricState['lastValues'] => {
   const subject = metric.versionUnderTest;
   const hasValue = metric.step[subject].requests > 0 || describeBreach(gate, current, subject) !== null;
@@ -195,7 +214,10 @@ const computeLastValues = (metric: MetricState, { gate, current }: Measurement):
   };
 };
 
-/** Adds a poll's scrapes to the query's window, and checks the window against the query's thresholds. */
+/**
+ * Adds a poll's scrapes to the query's window, and checks the window against the query's thresholds. Returns the metric
+ * with its new values, failed measurements and ongoing `breach`, from which the verdict is made later.
+ */
 export const measureRecognisedQuery = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -211,11 +233,13 @@ export const measureRecognisedQuery = (
   const added = sumNewScrapes(rollout, gate, metric.name, scraped);
   let window = addToQueryWindow(metric.queryWindow ?? EMPTY_QUERY_WINDOW, added, windowMs, now);
   window = slideQueryWindow(window, subject, windowMs, now);
+  // A version at weight 0 gets only probes, so it is no reference. A service-wide sum has users at any weight.
   const hasReference = gate.isServiceWide || hasNonZeroWeight(rollout, getOtherVersion(subject));
   const measurement = { gate, window, windowMs, now, ...sumQueryWindow(window, subject, hasReference) };
 
   let next = metric;
   if (hasMeasurementFailed(rollout, spec, metric, measurement)) {
+    // The slots are marked, so that each request can fail only one measurement.
     window = { ...window, failedAt: now, slots: window.slots.map((slot) => ({ ...slot, hasFailed: true })) };
     next = { ...metric, failedInStep: metric.failedInStep + 1, failedInRollout: metric.failedInRollout + 1 };
   }

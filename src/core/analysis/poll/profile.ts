@@ -20,6 +20,7 @@ import { findWarmUpForNextRelease } from '../windows/warm-up.ts';
  * that served 60 of 1,000 requests at a weight of 10% gives 0.6.
  */
 const measureRoutedShare = (rollout: Rollout, metric: MetricState): number | null => {
+  // A sample of the requests, or users who stay on their version, would look like requests that bypass the route.
   if (!areCountsComplete(metric) || hasStickySessions(rollout.plan.target)) return null;
   const { events: served, exposure: due } = measureShareOfWork(listWatchedWindows(rollout, metric.traffic));
   return due < MIN_REQUESTS_FOR_ROUTED_SHARE ? null : Number(Math.min(1, served / due).toFixed(2));
@@ -32,10 +33,13 @@ export const withMeasuredServiceProfile = (rollout: Rollout): Rollout => {
   let serviceProfile: ServiceProfile = rollout.analysis.serviceProfile ?? {};
   for (const spec of plan.metrics) {
     const metric = analysis.metrics.find(({ name }) => name === spec.name);
-    if (metric === undefined || spec.dryRun || spec.kind === 'measured' || !isDetectingHangs(spec)) continue;
+    // A metric can detect hangs only if it counts the service's incoming requests, as the routed share needs too.
+    const countsAllRequests = spec.kind !== 'measured' && isDetectingHangs(spec);
+    if (metric === undefined || spec.dryRun || !countsAllRequests) continue;
     const routedShare = measureRoutedShare(rollout, metric);
     if (routedShare !== null) serviceProfile = { ...serviceProfile, routedShare };
   }
+  // The next release needs the new version's warm-up, but during a control the canary's pods run the old version.
   const warmUp = hasStageFlag(rollout.stage, 'isControl') ? null : findWarmUpForNextRelease(rollout);
   if (warmUp !== null) serviceProfile = { ...serviceProfile, warmUp };
   return Object.keys(serviceProfile).length === 0 ? rollout : updateRollout(rollout, { analysis: { serviceProfile } });

@@ -65,8 +65,8 @@ export interface MetricUpdate {
 }
 
 /**
- * Applies one poll to a metric that uses the sequential test. The raw counters of both versions are turned into counts
- * and evidence.
+ * Returns a counter metric after one poll. Both versions' raw counters become counts, and those become the traffic
+ * share, evidence, and the value of a recognised query. If a version lacks data, the other's counts are still kept.
  */
 export const updateCounterMetric = (
   rollout: Rollout,
@@ -84,6 +84,7 @@ export const updateCounterMetric = (
   const metric = { ...prepareEvidenceForPoll(rollout, before), cursors };
   const canary = updateVersionCounts(metric, 'canary', poll);
   const stable = updateVersionCounts(canary.metric, 'stable', poll);
+  // The reports show the measured share. The observed share is the one that checks the weight.
   const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
   const withObservedShare = updateObservedTrafficShare(measured, [canary.counterGap, stable.counterGap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable });
@@ -145,9 +146,9 @@ const getAnalysisStartTime = (rollout: Rollout, stepSince: Ms): Ms => {
 };
 
 /**
- * Returns the time from which a new series counts towards the totals. That is `stepSince`, or the start of a period
- * without a job that is still uncounted. Once the canary has had requests, it reaches back to the last query, because a
- * new canary pod's first scrape may have come between that query and the current stage.
+ * Returns the time from which a new series counts towards the totals. That is `stepSince`, or the start of an uncounted
+ * gap between two CI jobs. Once the canary has had requests, it reaches back to the last query, because a new canary
+ * pod's first scrape may have come between that query and the current stage.
  */
 const getTotalsStartTime = (
   { uncountedSince, sampledAt, total }: MetricState,
@@ -160,46 +161,78 @@ const getTotalsStartTime = (
   return hasCountedCanary && sampledAt !== null ? Math.min(stepSince, sampledAt) : stepSince;
 };
 
-/**
- * Collects what `countVersionRequests` needs to know about the rollout, for one version in one poll. A scrape counts
- * towards the totals from `countFrom`, towards the step from `stepSince`, and as evidence from `analysedSince`.
- */
+/** Collects what `countVersionRequests` needs to know about the rollout, for one version in one poll. */
 const buildCountingOptions = (metric: MetricState, version: VersionRole, poll: Poll): CountingOptions => {
-  const { rollout, spec, samples, before, now } = poll;
-  const { plan, observation, checks } = rollout;
+  const { rollout, spec, before, now } = poll;
   const { signals, provider } = spec;
   const stepSince = getStepCountsStartTime(rollout, before, version);
-  const since = getTotalsStartTime(metric, version, stepSince);
-  const isCountedByRouter = signals?.podLabel === null;
-  // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
-  // requests.
-  const mayScaleToZero = !getWorkloadKind(plan.target).updatesStable;
-  let options: CountingOptions = {
+  const countFrom = getTotalsStartTime(metric, version, stepSince);
+  const sourceOptions =
+    provider === undefined
+      ? buildScrapeOptions(metric, version, poll, { countFrom, stepSince })
+      : buildTimeBucketOptions(rollout, provider, metric.bucketsReadUntil?.[version]);
+  const options: CountingOptions = {
+    ...sourceOptions,
     version,
     latencyBounds: metric.streams.map(({ latencyBound }) => latencyBound),
-    countFrom: since,
-    stepSince,
-    scrapeMs: plan.timings.counterIntervalMs,
-    ignoreFirstMs: plan.analysis.ignoreFirstMs,
-    newPodsSince: mayScaleToZero ? (metric.sampledAt ?? undefined) : undefined,
     signals,
     mayHaveHadTraffic: (reading) => mayHaveHadTraffic(rollout, version, reading),
     stableUpdate: findStableUpdateWindow(rollout, metric, version),
-    mayRouterResetCounters: isCountedByRouter && mayHaveLostItsWeight(rollout, version),
-    podStatus: observation?.[version] ?? null,
-    podStatusAt: observation?.polledAt ?? 0,
+    mayRouterResetCounters: isCountedByRouter(spec) && mayHaveLostItsWeight(rollout, version),
+    podStatus: rollout.observation?.[version] ?? null,
+    // The time is not read without a `podStatus`.
+    podStatusAt: rollout.observation?.polledAt ?? 0,
     now,
   };
-  if (version === 'stable')
-    options = { ...options, ...buildUpdatedStableSeriesOptions(rollout, metric, { since, signals }) };
-  if (provider !== undefined) return withTimeBuckets(options, rollout, provider, metric.bucketsReadUntil?.[version]);
+  if (version === 'canary') return options;
+  return { ...options, ...buildUpdatedStableSeriesOptions(rollout, metric, { since: countFrom, signals }) };
+};
 
-  options = { ...options, analysedSince: getAnalysisStartTime(rollout, stepSince) };
+/**
+ * The options that differ between scraped counters and time buckets. A request counts towards the totals from
+ * `countFrom`, towards the step from `stepSince`, and as evidence from `analysedSince`, which defaults to `countFrom`.
+ */
+type SourceOptions = Partial<CountingOptions> & Pick<CountingOptions, 'countFrom' | 'scrapeMs' | 'ignoreFirstMs'>;
+
+/** Returns the options for scraped counters. The canary's also say which series are new, and what smoke tests sent. */
+const buildScrapeOptions = (
+  metric: MetricState,
+  version: VersionRole,
+  { rollout, spec: { signals }, samples }: Poll,
+  { countFrom, stepSince }: { readonly countFrom: Ms; readonly stepSince: Ms },
+): SourceOptions => {
+  const { plan, checks } = rollout;
+  // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
+  // requests. A pod that has appeared since the last query is therefore counted from zero.
+  const mayScaleToZero = !getWorkloadKind(plan.target).updatesStable;
+  const options: SourceOptions = {
+    countFrom,
+    stepSince,
+    analysedSince: getAnalysisStartTime(rollout, stepSince),
+    scrapeMs: plan.timings.counterIntervalMs,
+    ignoreFirstMs: plan.analysis.ignoreFirstMs,
+    newPodsSince: mayScaleToZero ? (metric.sampledAt ?? undefined) : undefined,
+  };
   if (version === 'stable') return options;
-  const newSeries = buildNewSeriesOptions(rollout, metric, { stable: samples.stable, since, signals });
+  const newSeries = buildNewSeriesOptions(rollout, metric, { stable: samples.stable, since: countFrom, signals });
   const smokeRequests = checks.smokeTestResult && { at: checks.smokeTestResult.at, requests: plan.smokeTests ?? [] };
   return { ...options, ...newSeries, smokeRequests };
 };
+
+/** Returns the options for a provider's time buckets, which earlier polls have read up to `readUntil`, if at all. */
+const buildTimeBucketOptions = (rollout: Rollout, provider: TimeBuckets, readUntil = 0): SourceOptions => {
+  const countFrom = Math.max(getFirstBucketStart(rollout, provider), readUntil);
+  return {
+    countFrom,
+    stepSince: Math.max(countFrom, rollout.record.steps.at(-1)?.startedAt ?? countFrom),
+    scrapeMs: provider.bucketMs,
+    // This rounds the duration up to whole buckets.
+    ignoreFirstMs: getNextTimeBucketBoundary(provider, rollout.plan.analysis.ignoreFirstMs),
+  };
+};
+
+/** True for a preset of a router's series, which have no label for the app's pod. */
+const isCountedByRouter = ({ signals }: PlannedCounter): boolean => signals?.podLabel === null;
 
 /** True if the version may have been at weight 0 since it had traffic: in a recheck, or stable after the steps. */
 const mayHaveLostItsWeight = (rollout: Rollout, version: VersionRole): boolean => {
@@ -219,8 +252,7 @@ const isCanaryAwaitingFirstRequest = ({ rollout, spec, samples, before }: Poll):
  * weight 0. If the router itself is no longer scraped, the other version still reports the missing data.
  */
 const hasRouterDeletedIdleSeries = (version: VersionRole, { rollout, spec, samples }: Poll): boolean => {
-  const isCountedByRouter = spec.signals?.podLabel === null;
-  if (!isCountedByRouter || !lacksCurrentSeries(samples[version])) return false;
+  if (!isCountedByRouter(spec) || !lacksCurrentSeries(samples[version])) return false;
   const { traffic, promotion, stage } = rollout;
   if (version === 'stable') return traffic.desired.canary === ALL_TRAFFIC;
   return traffic.desired.canary === 0 && (promotion.committedAt !== null || hasStageFlag(stage, 'isRecheck'));
@@ -264,7 +296,10 @@ const withOpenConnections = (update: VersionUpdate, poll: Poll): VersionUpdate =
   return { ...update, metric: { ...metric, cursors }, readings: analysedReadings };
 };
 
-/** Counts one version's sample into the metric, or says why the sample is unusable. */
+/**
+ * Counts one version's sample into the metric. A version that is expected to have no users or no series is skipped. An
+ * unusable sample gives a `noDataReason` and an `open` gap, because a later poll may still report its requests.
+ */
 const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Poll): VersionUpdate => {
   const { rollout, spec, samples } = poll;
   if (isVersionWithoutUsers(rollout, spec, version)) {
@@ -314,7 +349,10 @@ const selectRepresentativeCounts = (
   return withoutSickPodScrapes(spec, metric, counts);
 };
 
-/** Adds one version's counts to the metric's quality, totals, traffic share and chart. */
+/**
+ * Adds one version's counts to the metric. The totals and the burst size take only the representative counts. The
+ * quality, the traffic share and the chart describe what was really served, so they start from all counts.
+ */
 const recordVersionCounts = (
   before: MetricState,
   version: VersionRole,
@@ -323,15 +361,16 @@ const recordVersionCounts = (
   poll: Poll,
 ): MetricState => {
   const { rollout, spec, samples } = poll;
-  const keptCounts = selectRepresentativeCounts(before, version, counts, poll);
+  const representative = selectRepresentativeCounts(before, version, counts, poll);
   let metric = withCountQuality(before, sample, counts.podsWithCounterDrop.length > 0);
-  metric = learnBurstSize(rollout.plan, metric, version, keptCounts.analysedReadings);
-  metric = addPollCounts(metric, version, keptCounts);
+  metric = learnBurstSize(rollout.plan, metric, version, representative.analysedReadings);
+  metric = addPollCounts(metric, version, representative);
   if (counts.counterGap !== 'open') metric = closeUncountedGap(metric, version, [samples.canary, samples.stable]);
   if (version === metric.versionUnderTest && lacksLatencyBound(metric, sample))
     metric = { ...metric, lacksLatencyBound: true };
   metric = recordRequestsForTrafficShare(metric, version, counts, {
     weightVerifiedAt: rollout.stage.verifiedAt,
+    // Direct scrapes add a reading at every poll, so the provider's interval is needed to count its own scrapes.
     providerScrapeMs: sample.hasDirectScrape ? rollout.plan.timings.counterIntervalMs : null,
   });
   const chartedReadings = isServedByControl(rollout, version) ? [] : counts.readings;
@@ -351,7 +390,7 @@ const withoutSickPodScrapes = (spec: PlannedCounter, { sickPod }: MetricState, c
   return { ...counts, readings, analysedReadings: counts.analysedReadings.filter(isHealthy) };
 };
 
-/** Adds scrapes to each test's estimate of how many failures come at once, if the history did not show that. */
+/** Adds scrapes to each stream's estimate of how many failures come at once, if the history did not show that. */
 const learnBurstSize = (
   plan: Rollout['plan'],
   metric: MetricState,
@@ -364,6 +403,7 @@ const learnBurstSize = (
     version === metric.versionUnderTest ? recordFailureBurstsOfTestedVersion : addReferenceCountsToDispersionEstimate;
   const streams = metric.streams.map((stream, index) => {
     const counts = readings.map(({ pod, to, requests, failures }) => {
+      // Series without a pod count as one pod. Failures are queried apart from requests, and can be a scrape ahead.
       return { pod: pod ?? '', at: to, requests, failures: Math.min(requests, failures[index] ?? 0) };
     });
     const before = stream.overdispersion ?? createDispersionState(calibration);
@@ -425,7 +465,9 @@ const addPollCounts = (before: MetricState, version: VersionRole, counts: PollCo
   const progress = { cursors, suspectedResets, restartFingerprints, listedRoutes };
   let metric: MetricState = { ...before, ...progress, streams, step, total };
   if (directScrapeSums !== undefined) metric = { ...metric, directScrapeSums };
+  // The counts by route compare the canary with the old version, so they end when stable is updated.
   if (metric.versionUnderTest === 'canary') metric = addCountsByRoute(metric, version, readings);
+  // Both versions share the cursors. Only the canary's flag is recorded, whichever version was just counted.
   if (wereUsersSubtracted(cursors, 'canary')) metric = { ...metric, hasOverSubtracted: true };
   return version === 'canary' ? addCanaryOnlyCounts(metric, counts) : metric;
 };
@@ -457,6 +499,7 @@ const addCountsByRoute = (
   return { ...metric, counts, assumedProbeCounts: addTo(metric.assumedProbeCounts, probes) };
 };
 
+/** Adds an error metric's failures to each pod's sum. Only the pods that failed first are kept, up to the limit. */
 const addFailuresByPod = (
   { failuresByPod }: MetricState,
   readings: readonly ScrapeReading[],
@@ -471,19 +514,22 @@ const addFailuresByPod = (
   return Object.fromEntries([...merged].slice(0, MAX_PODS_WITH_FAILURES));
 };
 
-/**
- * Returns the time from which a step's requests are counted: the step's start while it is held, and otherwise the
- * stage's. A resumed rollout never counts from before its last sample, so that no request is counted twice. If the
- * step's weight is still in place, counting continues exactly at that sample, so that no request is skipped.
- */
+/** Returns how far an earlier CI job has counted a version, or null if this job is not taking over from one. */
+const findResumeTime = ({ uncountedSince, cursors, sampledAt }: MetricState, version: VersionRole): Ms | null => {
+  // Cursors are not saved, so a metric that has a sample but no cursors was sampled by an earlier job.
+  const earlierJobSampledAt = Object.keys(cursors).length === 0 ? sampledAt : null;
+  return uncountedSince?.[version] ?? earlierJobSampledAt;
+};
+
+/** Returns the time from which a step's requests count: the step's start while it is held, or else the stage's. */
 const getStepCountsStartTime = (rollout: Rollout, metric: MetricState, version: VersionRole): Ms => {
   const { phase, stage, record } = rollout;
   const stepStart = record.steps.at(-1)?.startedAt ?? stage.since;
   const isInStep = hasStageFlag(stage, 'holdsStep');
-  // Cursors are not saved, so a metric that has a sample but no cursors was sampled by an earlier job.
-  const earlierJobSampledAt = Object.keys(metric.cursors).length === 0 ? metric.sampledAt : null;
-  const resumedFrom = metric.uncountedSince?.[version] ?? earlierJobSampledAt;
+  const resumedFrom = findResumeTime(metric, version);
   if (resumedFrom === null) return isInStep ? stepStart : stage.since;
+  // A resumed rollout never counts from before `resumedFrom`, so that no request is counted twice. While the step's
+  // weight is in place, it does reach back before the current stage, so that none of the step's requests is skipped.
   const isStepWeightInPlace = isInStep || phase === 'progressing' || hasStageFlag(stage, 'followsLastStep');
   return Math.max(resumedFrom, isStepWeightInPlace ? stepStart : stage.since);
 };
@@ -497,26 +543,9 @@ export const getFirstBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms
   const { stage } = rollout;
   const { steps } = rollout.record;
   if (getVersionUnderTest(rollout) === 'stable') return getNextTimeBucketBoundary(provider, stage.since);
+  // Until a step has users, the current step at weight 0 is analysed on its own.
   const firstAnalysedStep = steps.find(({ weight }) => weight > 0) ?? steps.at(-1);
   const since = firstAnalysedStep?.startedAt ?? stage.since;
   const followsStepAtWeightZero = firstAnalysedStep !== steps[0];
   return followsStepAtWeightZero ? getNextTimeBucketBoundary(provider, since) : since;
-};
-
-/** Adapts the options to a metrics provider that reports in time buckets, and has been read up to `readUntil`. */
-const withTimeBuckets = (
-  options: CountingOptions,
-  rollout: Rollout,
-  provider: TimeBuckets,
-  readUntil = 0,
-): CountingOptions => {
-  const countFrom = Math.max(getFirstBucketStart(rollout, provider), readUntil);
-  return {
-    ...options,
-    countFrom,
-    stepSince: Math.max(countFrom, rollout.record.steps.at(-1)?.startedAt ?? 0),
-    scrapeMs: provider.bucketMs,
-    ignoreFirstMs: getNextTimeBucketBoundary(provider, options.ignoreFirstMs),
-    newPodsSince: undefined,
-  };
 };

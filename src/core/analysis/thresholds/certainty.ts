@@ -36,7 +36,7 @@ const estimateValueRange = (formula: QueryFormula, counts: RouteCounts, standard
   const requests = sumOverRoutes(counts, REQUESTS_KEY);
   if (requests < MIN_REQUESTS) return { low: Number.NaN, high: Number.NaN };
   const shiftStatistic = (shift: number): number => {
-    // The share of requests below a quantile is binomial, so the quantile's rank is shifted like any share.
+    // The share of requests below a quantile is binomial, so its rank, which is always set, is shifted like any share.
     if (formula.statistic === 'quantile')
       return computeHistogramQuantile(counts, shiftShare(formula.rank ?? 1, requests, shift));
     const statistic = computeStatistic(formula, counts);

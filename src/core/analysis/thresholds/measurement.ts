@@ -67,10 +67,13 @@ const checkScaledThresholds = (
   isRangeShortened: boolean,
   now: Ms,
 ): ThresholdResult => {
-  const limits = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now) ? { ...spec, min: null } : spec;
-  const comparedQuery = hasRelativeThreshold(spec) && !spec.isSameForBothVersions ? parseMetricPromql(spec) : null;
-  const scale = computeReferenceScale(rollout, spec.name, comparedQuery, value, referenceValue ?? 0);
-  return checkThresholds(limits, value, referenceValue, getVersionUnderTest(rollout), scale);
+  const isMinExcused = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now);
+  const gate = isMinExcused ? { ...spec, min: null } : spec;
+  const subject = getVersionUnderTest(rollout);
+  const comparesVersions = hasRelativeThreshold(spec) && !spec.isSameForBothVersions;
+  if (!comparesVersions || referenceValue === null) return checkThresholds(gate, value, referenceValue, subject);
+  const scale = computeReferenceScale(rollout, spec.name, parseMetricPromql(spec), value, referenceValue);
+  return checkThresholds(gate, value, referenceValue, subject, scale);
 };
 
 /** A query that is the same for both versions is shown for both, unless none of its series is the canary's. */
@@ -80,8 +83,9 @@ const assignSharedValue = (scope: QueryScope, value: number): MetricState['lastV
 });
 
 /**
- * Checks one poll's value against the thresholds, and returns the metric with its new verdict or its lack of data. A
- * failure reads like "canary value 0.9 exceeds the threshold of 0.5".
+ * Checks one poll's value against the thresholds, and returns the metric with its new verdict. A failure reads like
+ * "canary value 0.9 exceeds the threshold of 0.5". The poll counts as missing data instead if it has no value, if the
+ * canary lacks the reference that it needs, or if the old version's data may have caused the updated stable's breach.
  */
 export const recordQueryMeasurement = (
   rollout: Rollout,
@@ -112,7 +116,8 @@ export const recordQueryMeasurement = (
 
   const isRangeShortened = sample !== fullRangeSample;
   const result = checkScaledThresholds(rollout, spec, { value, referenceValue }, isRangeShortened, now);
-  // Only the absolute thresholds apply to a version with all traffic, and to the updated stable without a reference.
+  // `unknown` means that the absolute thresholds are met, but there is no usable reference. That is a pass for the
+  // updated stable, and for a canary with all traffic.
   if (result.kind === 'unknown' && subject === 'canary' && hasOtherTraffic)
     return recordNoData(describeMissingReference(spec, referenceValue));
   if (result.kind !== 'failed') return countMeasurement(metric, spec, lastValues, null, now);

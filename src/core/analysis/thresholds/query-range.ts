@@ -35,28 +35,36 @@ export const isScaledByPods = (spec: PlannedMetric): boolean =>
 const listFixedRanges = (spec: PlannedQuery): readonly RangeSelector[] =>
   listCanaryOrStableRangeSelectors(parseMetricPromql(spec)).filter(({ durationMs }) => durationMs > 0);
 
-/** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
+/** Returns the time before which a query must not read a version's series, or null to keep its ranges as written. */
 const findEarliestQueryRangeStart = (rollout: Rollout, spec: PlannedQuery, version: VersionRole): Ms | null => {
-  const { plan, stage, record, analysis } = rollout;
-  const expression = parseMetricPromql(spec);
-  const rangeSelectors = listFixedRanges(spec);
   // `rate(x[1m]) - rate(x[30m])` would be constant if both ranges were cut to the same length.
-  if (comparesDifferentRanges(expression)) return null;
-  const isWeightSetByAction = plan.controller === undefined;
-  const currentWeightSince = stage.verifiedAt;
-  if (isRelativeTotal(spec) && isWeightSetByAction) return currentWeightSince;
-  // Earlier series of the canary belong to a control or to another release.
-  if (version === 'canary') return findLastControlEnd(analysis) ?? record.startedAt;
-  const isStableUpdated = getVersionUnderTest(rollout) === 'stable';
-  // The old version's terminating pods still export their gauges, so a later start excludes them only from counters.
-  if (isStableUpdated) return rangeSelectors.every(isCounterRange) ? stage.since : null;
-  // An average that the canary is compared with must not include an incident from before the canary existed.
-  return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? record.startedAt : null;
+  if (comparesDifferentRanges(parseMetricPromql(spec))) return null;
+  // A relative total must cover only the current weight, which starts when the action has verified it. Until then,
+  // `verifiedAt` is null. Under Flagger or Argo Rollouts, a total is treated like any other query.
+  const isWeightSetByAction = rollout.plan.controller === undefined;
+  if (isRelativeTotal(spec) && isWeightSetByAction) return rollout.stage.verifiedAt;
+  return version === 'canary' ? getCanaryDataStart(rollout) : findStableDataStart(rollout, spec);
+};
+
+/** Returns when the canary's own data begins. Earlier series belong to a control or to another release. */
+const getCanaryDataStart = ({ analysis, record }: Rollout): Ms => findLastControlEnd(analysis) ?? record.startedAt;
+
+/** Returns the time at which stable's ranges are cut, or null if cutting them would not help or would mislead. */
+const findStableDataStart = (rollout: Rollout, spec: PlannedQuery): Ms | null => {
+  const ranges = listFixedRanges(spec);
+  // The updated stable is read from the start of this stage, to leave out the old version. That works only for
+  // counters, because the old version's terminating pods still export their gauges.
+  if (getVersionUnderTest(rollout) === 'stable') return ranges.every(isCounterRange) ? rollout.stage.since : null;
+  // As the canary's reference, stable must not include an incident from before the rollout. Only an average is cut,
+  // because a peak or a sum would shrink with the range, and make a healthy canary look worse.
+  const isComparedAverage = hasRelativeThreshold(spec) && isAverageOverRange(parseMetricPromql(spec), ranges);
+  return isComparedAverage ? rollout.record.startedAt : null;
 };
 
 /**
  * Shortens a version's query ranges so that they start where the analysed period begins, keeping the placeholders.
- * Returns null if no range reaches further back. After 40 s, `x[5m]` becomes `x[40s]`, and `x[260s]` is cut off.
+ * Returns null if no range reaches a whole second further back. After 40 s, `x[5m]` becomes `x[40s]`. The part that is
+ * cut off, `x[260s]`, is returned too, because the shortened query only runs if that part has any data.
  */
 export const shortenQueryRanges = (
   rollout: Rollout,
@@ -82,10 +90,8 @@ export const shortenQueryRanges = (
 };
 
 /**
- * True if a query that grows with the traffic is below `min`, but reaches the part of it that can be expected so far.
- * For the canary's `rate`, that is the share of the range in which it has data. For the updated stable, it is the share
- * of the range since the stage began, times its share of the traffic: with half of each, 25 meets `min: 100`.
- * `isShortened` is true if the query's range was cut to the analysed period.
+ * True if a query that grows with the traffic is below `min`, but reaches the part of it that the version under test
+ * can have reached so far. `isShortened` is true if the query's range was cut to the analysed period.
  */
 export const meetsProratedMinimum = (
   rollout: Rollout,
@@ -94,21 +100,40 @@ export const meetsProratedMinimum = (
   isShortened: boolean,
   now: Ms,
 ): boolean => {
+  // A version without a single event is never excused, however little is expected of it.
   if (spec.min === null || value <= 0 || value >= spec.min) return false;
   const expression = parseMetricPromql(spec);
-  const rangeSelectors = listCanaryOrStableRangeSelectors(expression);
-  if (rangeSelectors.length === 0 || !isProportionalToEventCount(expression)) return false;
-  const shortestRangeMs = Math.min(...rangeSelectors.map(({ durationMs }) => durationMs));
-  const functionNames = rangeSelectors.map(({ functionName }) => functionName);
-  if (getVersionUnderTest(rollout) === 'canary') {
-    if (functionNames.some((name) => name !== 'rate')) return false;
-    return value >= spec.min * computeQueryRangeShareWithCanaryData(rollout, shortestRangeMs, isShortened, now);
-  }
+  const ranges = listCanaryOrStableRangeSelectors(expression);
+  if (ranges.length === 0 || !isProportionalToEventCount(expression)) return false;
+  if (getVersionUnderTest(rollout) === 'stable')
+    return value >= prorateMinimumForUpdatedStable(rollout, spec.min, ranges, isShortened, now);
+  // The canary's `min` applies at its own weight. It is lowered only for `rate`, which reads too low on a young pod.
+  if (ranges.some(({ functionName }) => functionName !== 'rate')) return false;
+  return (
+    value >= spec.min * computeQueryRangeShareWithCanaryData(rollout, getShortestRangeMs(ranges), isShortened, now)
+  );
+};
+
+/** Of several ranges, the shortest fills first, so it lowers `min` the least. */
+const getShortestRangeMs = (ranges: readonly RangeSelector[]): Ms =>
+  Math.min(...ranges.map(({ durationMs }) => durationMs));
+
+/**
+ * Multiplies `min` by the share of the range since the stage began, and by stable's share of the traffic. With half of
+ * each, `min: 100` becomes 25.
+ */
+const prorateMinimumForUpdatedStable = (
+  { stage, traffic }: Rollout,
+  min: number,
+  ranges: readonly RangeSelector[],
+  isShortened: boolean,
+  now: Ms,
+): number => {
   // `irate` reads the last two points, and a shortened `rate` only this stage, so no part of their range is missing.
-  const isCurrentRate = functionNames.every((name) => name === 'irate' || (name === 'rate' && isShortened));
-  const rangeShare = isCurrentRate ? 1 : computeElapsedShareOfQueryRange(now - rollout.stage.since, shortestRangeMs);
-  const trafficShare = 1 - rollout.traffic.desired.canary / ALL_TRAFFIC;
-  return value >= spec.min * rangeShare * trafficShare;
+  const isCurrentRate = ranges.every(({ functionName: name }) => name === 'irate' || (name === 'rate' && isShortened));
+  const rangeShare = isCurrentRate ? 1 : computeElapsedShareOfQueryRange(now - stage.since, getShortestRangeMs(ranges));
+  const trafficShare = 1 - traffic.desired.canary / ALL_TRAFFIC;
+  return min * rangeShare * trafficShare;
 };
 
 /** Returns a share of at most 1. A `range` of 0 stands for `{{window}}`, which the action fits to the elapsed time. */
@@ -120,16 +145,16 @@ const computeElapsedShareOfQueryRange = (elapsed: Ms, range: Ms): number =>
  * divides by the whole range, but has no data before a new pod's first scrape or after its latest.
  */
 const computeQueryRangeShareWithCanaryData = (
-  { analysis, traffic, plan, record }: Rollout,
+  rollout: Rollout,
   writtenRangeMs: Ms,
   isShortened: boolean,
   now: Ms,
 ): number => {
-  const startedAt = findLastControlEnd(analysis) ?? record.startedAt;
+  const startedAt = getCanaryDataStart(rollout);
   const rangeMs = isShortened ? Math.min(writtenRangeMs, now - startedAt) : writtenRangeMs;
-  const trafficMs = now - Math.max(traffic.firstTrafficAt ?? 0, startedAt);
+  const trafficMs = now - Math.max(rollout.traffic.firstTrafficAt ?? startedAt, startedAt);
   // Up to a scrape interval is missing at each end. At least half of the time counts, so that `min` never drops to 0.
-  const scrapeMs = plan.timings.minWindowMs / SCRAPES_PER_FULL_WINDOW;
+  const scrapeMs = rollout.plan.timings.minWindowMs / SCRAPES_PER_FULL_WINDOW;
   return computeElapsedShareOfQueryRange(Math.max(trafficMs / 2, trafficMs - 2 * scrapeMs), rangeMs);
 };
 

@@ -47,12 +47,16 @@ export const checkThresholds = (
   const describeReference = (scale: number): string =>
     scale === 1 ? referenceText : `${referenceText}, scaled to the weight,`;
   const formatShare = (share: number): string => formatNumber(share * 100, '%');
-  const upperLimit = referenceValue * highestScale * (1 + (maxIncrease ?? 0));
-  if (maxIncrease !== null && value > upperLimit)
-    return fail(`exceeds ${format(upperLimit)} (${describeReference(highestScale)} plus ${formatShare(maxIncrease)})`);
-  const lowerLimit = referenceValue * lowestScale * (1 - (maxDecrease ?? 0));
-  if (maxDecrease !== undefined && value < lowerLimit)
-    return fail(`is below ${format(lowerLimit)} (${describeReference(lowestScale)} minus ${formatShare(maxDecrease)})`);
+  if (maxIncrease !== null) {
+    const limit = referenceValue * highestScale * (1 + maxIncrease);
+    if (value > limit)
+      return fail(`exceeds ${format(limit)} (${describeReference(highestScale)} plus ${formatShare(maxIncrease)})`);
+  }
+  if (maxDecrease !== undefined) {
+    const limit = referenceValue * lowestScale * (1 - maxDecrease);
+    if (value < limit)
+      return fail(`is below ${format(limit)} (${describeReference(lowestScale)} minus ${formatShare(maxDecrease)})`);
+  }
   return { kind: 'fine' };
 };
 
@@ -87,20 +91,23 @@ export const formatFailedMeasurements = (gate: QueryGate, { failedInStep, failed
 };
 
 /**
- * Returns the verdict after a measurement. `failure` says why it failed, and is null if it passed. A tolerated failure
- * holds the weight, because a step may have time for only one measurement.
+ * Returns the verdict after a measurement, which `counts` already include. `failure` says why it failed, and is null if
+ * it passed. A reason reads like "canary value 0.9 exceeds the threshold of 0.5 (failed check 2 of 5)".
  */
 export const analyseThresholdMetric = (
   gate: QueryGate,
   counts: FailureCounts,
   failure: string | null,
 ): MetricVerdict => {
-  const tolerated = formatFailedMeasurements(gate, counts);
-  const hasFailed = hasTooManyFailedMeasurements(gate, counts);
-  if (failure !== null) return buildVerdict(hasFailed ? 'failed' : 'held', `${failure}${tolerated}`);
-  if (hasFailed && gate.failedChecks === null)
-    return buildVerdict('failed', `the value was outside its thresholds earlier${tolerated}`);
-  return buildVerdict('pass', `within its thresholds${tolerated}`);
+  const countText = formatFailedMeasurements(gate, counts);
+  const isOverLimit = hasTooManyFailedMeasurements(gate, counts);
+  // A tolerated failure holds the weight, because a step may have time for only one measurement.
+  if (failure !== null) return buildVerdict(isOverLimit ? 'failed' : 'held', `${failure}${countText}`);
+  // `failure-limit` is a limit on the step, which stays failed even if the value recovers. The count for
+  // `failed-checks` includes earlier steps, and gives `failed` only together with a failed measurement.
+  const hasStepFailed = isOverLimit && gate.failedChecks === null;
+  if (hasStepFailed) return buildVerdict('failed', `the value was outside its thresholds earlier${countText}`);
+  return buildVerdict('pass', `within its thresholds${countText}`);
 };
 
 /**
@@ -142,7 +149,8 @@ export const explainBreachCausedByOldVersion = (rollout: Rollout, spec: PlannedQ
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);
   if (lastResult?.stable == null) return null;
-  // Stable had more of the traffic, so its total exceeds the canary's even if both are healthy.
+  // The roles are swapped: the old version's last value is checked with the canary as its reference. A total gets no
+  // reference, because stable had more of the traffic, and so exceeds the canary even if both are healthy.
   const reference = isScaledByPods(spec) ? null : lastResult.canary;
   const wasOutsideThresholds = checkThresholds(spec, lastResult.stable, reference).kind === 'failed';
   return wasOutsideThresholds ? explainOldVersionInQuery(rollout, spec, now) : null;

@@ -51,10 +51,12 @@ const selectsPods = (expression: Expression): boolean =>
 export const classifyTotal = (expression: Expression | null): TotalKind | null => {
   if (expression === null) return null;
   const { offset, operand } = toUnguardedLinearForm(expression);
+  // A value such as `1 - sum(x)` is not proportional to the pods or the traffic.
   if (offset !== 0) return null;
   if (isBinaryOperation(operand, '+'))
     return operand.args.every((term) => classifyTotal(term) === 'total') ? 'total' : null;
 
+  // The outermost call decides the kind, provided that everything inside it leaves each pod its own amount.
   const parts = operand.args.flatMap((argument) => listSubexpressions(toLinearForm(argument).operand));
   // Only `{{pods}}` shows that the series are those of single pods, and not, say, a recorded quantile of the service.
   const isPerPod = (part: Expression): boolean => isPlainSeries(part) || (selectsPods(operand) && keepsPodsApart(part));
@@ -77,15 +79,18 @@ const toTotals = (kind: TotalKind, values: Totals): Totals =>
     ? values
     : { ...values, canary: values.canary * values.canaryPods, stable: values.stable * values.stablePods };
 
-/** Lists a metric's totals in each step in which both versions had traffic. */
+/** A version with traffic has at least one pod, so a count that is 0 or unknown is taken for 1. */
+const atLeastOnePod = (pods: number | undefined): number => pods || 1;
+
+/** Lists a metric's totals in each step in which both versions had traffic, and stable a value to divide by. */
 const listStepTotals = ({ record, plan }: Pick<Rollout, 'record' | 'plan'>, name: string, kind: TotalKind) => {
   const totals: Totals[] = [];
-  const stablePods = plan.stableReplicas || 1;
+  const stablePods = atLeastOnePod(plan.stableReplicas);
   for (const { weight, metrics } of record.steps) {
     if (weight === 0 || weight === ALL_TRAFFIC) continue;
     const { canary = null, stable = null } = metrics.find((metric) => metric.name === name) ?? {};
     if (canary === null || stable === null || stable <= 0) continue;
-    const canaryPods = plan.steps.find((step) => step.weight === weight)?.canaryReplicas || 1;
+    const canaryPods = atLeastOnePod(plan.steps.find((step) => step.weight === weight)?.canaryReplicas);
     totals.push(toTotals(kind, { share: weight / ALL_TRAFFIC, canary, stable, canaryPods, stablePods }));
   }
   return totals;
@@ -113,6 +118,7 @@ const estimateFromCanary = (first: Totals, last: Totals): number | null => {
   if (Math.max(firstLoad / lastLoad, lastLoad / firstLoad) < MIN_LOAD_FACTOR) return null;
   const [firstValue, lastValue] = [first.canary / first.canaryPods, last.canary / last.canaryPods];
   const costPerLoad = (lastValue - firstValue) / (lastLoad - firstLoad);
+  // A value that does not rise with the load is all idle cost.
   if (costPerLoad <= 0) return 0;
   const idleCost = Math.max(0, firstValue - costPerLoad * firstLoad);
   const requestCostOfStablePod = (costPerLoad * (1 - last.share)) / last.stablePods;
@@ -136,21 +142,33 @@ const hasCounterRate = (expression: Expression | null): boolean =>
   listSubexpressions(expression).some((part) => isFunctionCall(part, ...COUNTER_FUNCTIONS));
 
 /**
- * Returns the most that an equal canary's total may be, as a multiple of stable's. That is the larger of the scales by
- * pods and by traffic, until an earlier, lower weight (`first`) allows an estimate of the mix between them.
+ * Returns the lower of the two estimates of `fromRequests`, because a drift of the traffic raises one and lowers the
+ * other. It is 0, which means all idle cost, if the canary gives no estimate.
  */
-const computeHighestScale = (first: Totals | undefined, last: Totals, isRate: boolean): number => {
-  const byPods = computeEqualScale(last, 0);
-  const byTraffic = computeEqualScale(last, 1);
-  if (first === undefined || last.share <= first.share || last.stable <= 0) return Math.max(byPods, byTraffic);
-  const fromStable = estimateFromStable(first, last);
-  // At a high weight, scaling all of stable's value by the traffic would multiply its idle cost too.
-  if (byTraffic > byPods)
-    return last.share - first.share < MIN_SHARE_DIFFERENCE ? byTraffic : computeEqualScale(last, fromStable);
-  // The scale by pods is the larger one here, so the lower estimate is the lenient one. A drift of the traffic raises
-  // one estimate and lowers the other. A gauge such as memory also grows with a pod's age, so it is scaled by pods.
-  const fromRequests = isRate ? Math.min(fromStable, estimateFromCanary(first, last) ?? 0) : 0;
-  return Math.min(byPods, ESTIMATE_MARGIN * computeEqualScale(last, fromRequests));
+const estimateLeastFromRequests = (first: Totals, last: Totals): number =>
+  Math.min(estimateFromStable(first, last), estimateFromCanary(first, last) ?? 0);
+
+/**
+ * Returns the most that an equal canary's total may be, as a multiple of stable's. The true scale lies between those by
+ * pods and by traffic. The larger one is allowed, unless the totals at a lower weight (`first`) show the mix.
+ */
+const computeHighestScale = (first: Totals | undefined, current: Totals, isRate: boolean): number => {
+  const byPods = computeEqualScale(current, 0);
+  const byTraffic = computeEqualScale(current, 1);
+  // An estimate needs a rise in weight, and divides by stable's total.
+  if (first === undefined || current.share <= first.share || current.stable <= 0) return Math.max(byPods, byTraffic);
+
+  // At 80% with as many pods as stable, the scales are 1 and 4. Allowing 4 would multiply stable's idle cost too.
+  if (byTraffic > byPods) {
+    const areWeightsTooClose = current.share - first.share < MIN_SHARE_DIFFERENCE;
+    return areWeightsTooClose ? byTraffic : computeEqualScale(current, estimateFromStable(first, current));
+  }
+
+  // At 10% with 1 pod beside 2, the scales are 0.5 and 0.11, so a lower `fromRequests` allows the canary more. A gauge
+  // such as memory also grows with a pod's age, so it is scaled by pods alone.
+  if (!isRate) return byPods;
+  const estimatedScale = computeEqualScale(current, estimateLeastFromRequests(first, current));
+  return Math.min(byPods, ESTIMATE_MARGIN * estimatedScale);
 };
 
 /**
@@ -167,15 +185,16 @@ export const computeReferenceScale = (
   const share = rollout.traffic.desired.canary / ALL_TRAFFIC;
   const kind = classifyTotal(expression);
   if (kind === null || share === 0 || share === 1) return [1, 1];
-  const canaryPods = rollout.observation?.canary?.ready || 1;
-  const stablePods = rollout.observation?.stable?.ready || 1;
+  const canaryPods = atLeastOnePod(rollout.observation?.canary?.ready);
+  const stablePods = atLeastOnePod(rollout.observation?.stable?.ready);
   const totals = toTotals(kind, { share, canary: value, stable: referenceValue, canaryPods, stablePods });
   // The scales are computed for totals, and must be converted back if the query gives the rate of one pod.
   const conversion = kind === 'total' ? 1 : stablePods / canaryPods;
   const byPods = conversion * computeEqualScale(totals, 0);
   const byTraffic = conversion * computeEqualScale(totals, 1);
   const lowest = Math.min(byPods, byTraffic);
-  // The updated stable is compared with the canary, so the scales are inverted.
+  // The updated stable is compared with the canary, so the scales are inverted. They need only the share and the pods,
+  // and not the values in `totals`, which are the wrong way round in this case.
   if (getVersionUnderTest(rollout) === 'stable') return [1 / Math.max(byPods, byTraffic), 1 / lowest];
   const [first] = listStepTotals(rollout, name, kind);
   return [lowest, conversion * computeHighestScale(first, totals, hasCounterRate(expression))];
@@ -202,13 +221,15 @@ const looksLikeTotal = (query: string): boolean => /\bsum/i.test(query) && !/\/\
 export const isTotalInDoubt = (rollout: Rollout, spec: PlannedQuery): boolean => {
   if (spec.maxIncrease === null || spec.isSameForBothVersions) return false;
   const expression = isPromqlMetric(spec) ? parsePromql(spec.query) : null;
-  const kind = expression === null && looksLikeTotal(spec.query) ? 'total' : classifyTotal(expression);
+  // A query that cannot be parsed, such as a vendor's, is classified by its text, and may be a rate.
+  const isParsed = expression !== null;
+  const kind = !isParsed && looksLikeTotal(spec.query) ? 'total' : classifyTotal(expression);
   if (kind === null) return false;
   const steps = listStepTotals(rollout, spec.name, kind);
   const [first, last] = [steps[0], steps.at(-1)];
   if (first === undefined || last === undefined) return false;
 
-  const isGauge = expression !== null && !hasCounterRate(expression);
+  const isGauge = isParsed && !hasCounterRate(expression);
   const estimates = listRequestShareEstimates(first, last, isGauge);
   const strictestScale = Math.min(...estimates.map((fromRequests) => computeEqualScale(last, fromRequests)));
   return last.canary > last.stable * strictestScale * (1 + spec.maxIncrease);
