@@ -75,10 +75,11 @@ export const calibrateMetric = (
   const isHistoryShort = summary === null || summary.durationMs < MIN_FULL_HISTORY_MS;
 
   // One calibration serves all streams, so it takes the largest of their estimates.
-  const estimates = streams.map((stream) => estimateDispersionAndTolerance(keepHealthyIntervals(stream), canaryPods));
+  const healthyStreams = streams.map(keepHealthyIntervals);
+  const estimates = healthyStreams.map((stream) => estimateDispersionAndTolerance(stream, canaryPods));
   const dispersion = Math.max(1, ...estimates.map((estimate) => estimate.dispersion));
   let calibration: Omit<Calibration, 'evidenceWeight'> = {
-    dispersion: isSticky ? estimateDispersionForStickySessions(dispersion, streams, isHistoryShort) : dispersion,
+    dispersion: isSticky ? estimateDispersionForStickySessions(dispersion, healthyStreams, isHistoryShort) : dispersion,
     tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
     latencyBounds,
     history: summary,

@@ -104,7 +104,9 @@ export const doRequestsAlwaysCoverProbes = (
 ): boolean => {
   // A probe every 10 s certainly comes twice in 30 s, and three times in 31 s.
   const countCertainProbes = (durationMs: Ms): number =>
-    sumBy(withoutStartupProbes(probes), ({ intervalMs }) => Math.floor(durationMs / intervalMs - LATE_PROBE_ALLOWANCE));
+    sumBy(withoutStartupProbes(probes), ({ intervalMs }) =>
+      Math.max(0, Math.floor(durationMs / intervalMs - LATE_PROBE_ALLOWANCE)),
+    );
   const isShort = ({ durationMs, scrapeCount, requests }: PodWindow): boolean =>
     requests < scrapeCount * requestsPerScrape + countCertainProbes(durationMs);
   const areRarelyShort = (windows: readonly PodWindow[]): boolean =>
@@ -285,7 +287,13 @@ const subtractProbesOfRoute = (sample: Sample, signals: Signals, route: string |
   // All buckets of a histogram share an id, so each loses the probes. Its `_sum` has that id too, but adds up durations
   // and not requests, so it stays as it is.
   if (sample.kind === 'buckets') return { ...sample, buckets: sample.buckets.map(subtract) };
-  return mapSampleSeries(sample, subtract);
+  if (sample.kind !== 'counters') return sample;
+  // A separate counter of errors can have the same id too. It holds no probes, unless all requests failed.
+  const getTotal = ({ points }: Series): number | undefined => points.at(-1)?.[1];
+  const countsAllRequests = (failed: Series): boolean =>
+    sample.requests.some((series) => series.id === failed.id && getTotal(series) === getTotal(failed));
+  const failures = sample.failures.map((series) => (countsAllRequests(series) ? subtract(series) : series));
+  return { ...sample, requests: sample.requests.map(subtract), failures };
 };
 
 /** Reduces stable's history to user requests. Probe routes are zeroed, and probes on other routes are subtracted. */

@@ -39,3 +39,16 @@ test("subtracts probes from a histogram's buckets, and leaves its latency sums u
   // Each interval has three probes, and one more is taken to be due at the start.
   expect(users).toEqual(buildHistogram([0, 8, 17], [0, 9, 19]));
 });
+
+test('leaves the failures of a separate counter with the same labels unchanged', () => {
+  const failures = [buildSeries([0, 2, 4])];
+  const buildCounters = (requests: readonly number[]): Sample => ({
+    metric: 'errors',
+    version: 'stable',
+    kind: 'counters',
+    requests: [buildSeries(requests)],
+    failures,
+  });
+
+  expect(withoutProbesInHistory(buildCounters([0, 13, 26]), SIGNALS)).toEqual(buildCounters([0, 9, 19]));
+});
