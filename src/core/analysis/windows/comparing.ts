@@ -132,7 +132,9 @@ export const compareCanaryAndStableScrapes = (
   // A sick pod of stable is no standard for the canary. Once stable itself is under test, no pod is left out.
   const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
   const sickPodName = subject === 'canary' ? withSickPod.sickPod?.name : undefined;
-  const referenceReadings = readings[other].filter(({ pod }) => pod !== sickPodName).map(withPossibleUsers);
+  const toReference = (scrapes: readonly ScrapeReading[]): readonly ScrapeReading[] =>
+    scrapes.filter(({ pod }) => pod !== sickPodName).map(withPossibleUsers);
+  const referenceReadings = toReference(readings[other]);
 
   const subjectScrapes = scraped[subject].readings.map(withPossibleUsers);
   const { updated, newReadings } = recordSubjectScrapes(rollout, spec, withSickPod, subjectScrapes, referenceReadings);
@@ -140,7 +142,8 @@ export const compareCanaryAndStableScrapes = (
 
   if (!shouldAlignScrapes(rollout, spec, subject)) {
     // Each scrape is added whole, so only the new ones count. `referenceReadings` also holds those of earlier polls.
-    const pairs = toOneSidedPairs(unpairedReadings, scraped[other].readings.map(withPossibleUsers));
+    const newReferenceReadings = toReference(scraped[other].readings);
+    const pairs = toOneSidedPairs(unpairedReadings, newReferenceReadings, getEvidenceStepIndex(rollout, subject));
     const recentScrapes = dropExpiredScrapes(rollout, { ...NO_RECENT_READINGS, readings });
     return { ...addScrapePairsToEvidence(rollout, spec, updated, pairs), recentScrapes };
   }
@@ -209,14 +212,14 @@ const EMPTY_PAIR = { subject: { requests: 0, failures: [], counts: {} }, referen
  * Makes a pair of each scrape alone, with the other side empty. The reference's counts only enter the evidence with a
  * scrape of the subject, so they come first. They would otherwise stay pending until the next poll.
  */
-const toOneSidedPairs = (subject: readonly OpenReading[], reference: readonly ScrapeReading[]): ReadingPair[] => {
-  // Only the subject's scrapes record their step, so the reference's borrow the latest. Without any, it is the first.
-  const stepIndex = subject.at(-1)?.stepIndex ?? 0;
-  return [
-    ...reference.map((scrape) => ({ ...EMPTY_PAIR, stepIndex, to: scrape.to, reference: scrape })),
-    ...subject.map((scrape) => ({ ...EMPTY_PAIR, stepIndex: scrape.stepIndex, to: scrape.to, subject: scrape })),
-  ];
-};
+const toOneSidedPairs = (
+  subject: readonly OpenReading[],
+  reference: readonly ScrapeReading[],
+  currentStep: number,
+): ReadingPair[] => [
+  ...reference.map((scrape) => ({ ...EMPTY_PAIR, stepIndex: currentStep, to: scrape.to, reference: scrape })),
+  ...subject.map((scrape) => ({ ...EMPTY_PAIR, stepIndex: scrape.stepIndex, to: scrape.to, subject: scrape })),
+];
 
 /** Drops the scrapes that are older than the retention time, unless an open reading may still be paired with them. */
 const dropExpiredScrapes = (rollout: Rollout, recent: RecentReadings): RecentReadings => {
