@@ -62,14 +62,16 @@ export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredR
   const { scores, meanLatencyScore, isMeanLatencyStrongest } = combineStreamsAndMean(input, scored);
   // An obvious failure makes an error metric's only stream suspect at any score.
   const suspects = scored.filter((each) => obviousFailureStart !== null || each.evidenceScore >= analysis.holdOdds);
-  const ceilingScore = computeEvidenceOfExceedingCeiling(strongestStream.evidence, stepCount);
+  // A stream has no ceiling while the breach is shared, nor at another latency bound than the user's.
+  const isAboveCeiling = scored
+    .filter((each) => each.settings.ceiling !== null)
+    .some(({ stream }) => computeEvidenceOfExceedingCeiling(stream.evidence, stepCount) >= analysis.rollbackOdds);
   return {
     scores,
     findings: {
       suspectStreamIndexes: suspects.map((suspect) => scored.indexOf(suspect)),
       isMeanLatencySuspect: getMeanLatencyWeight(input) > 0 && meanLatencyScore >= analysis.holdOdds,
-      // The settings have no ceiling while the breach is shared, nor at another latency bound than the user's.
-      isAboveCeiling: settings.ceiling !== null && ceilingScore >= analysis.rollbackOdds,
+      isAboveCeiling,
       obviousFailureStart,
     },
     details: {
