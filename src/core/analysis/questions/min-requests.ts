@@ -64,7 +64,8 @@ const describeMissingRolloutRequests = (
   const isNothingCompared = comparedRequests === 0 && reference.requests === 0;
   if (isNothingCompared && state.step.canary.requests === 0)
     return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
-  if (comparedRequests >= minRequests && reference.requests !== 0) return null;
+  if (comparedRequests >= minRequests)
+    return reference.requests === 0 ? 'stable had no user request to compare the canary with' : null;
   const compared = `only ${formatCount(comparedRequests)} canary requests could be compared with stable`;
   const needed = `the analysis needs ${formatCount(minRequests)}`;
   return `${compared} in the whole rollout${formatProbesNote(users)}, and ${needed}`;
