@@ -35,11 +35,11 @@ import { computeReferenceScale } from './totals.ts';
 const selectSampleToAnalyse = (
   spec: PlannedQuery,
   sample: Sample | undefined,
-  reference: number | null,
+  isFailing: (value: number) => boolean,
 ): Sample | undefined => {
   if (isRelativeTotal(spec)) return preferShortenedRangeSample(sample);
   const isStableValue = sample?.version === 'stable' && sample.kind === 'value';
-  if (isStableValue && checkThresholds(spec, sample.value, reference).kind !== 'failed') return sample;
+  if (isStableValue && !isFailing(sample.value)) return sample;
   return preferShortenedRangeSample(sample);
 };
 
@@ -100,7 +100,9 @@ export const recordQueryMeasurement = (
   const reference = preferShortenedRangeSample(getSample(other));
   const referenceValue = reference?.kind === 'value' && hasOtherTraffic ? reference.value : null;
   const fullRangeSample = getSample(subject);
-  const sample = selectSampleToAnalyse(spec, fullRangeSample, referenceValue);
+  const failsOverFullRange = (value: number): boolean =>
+    checkScaledThresholds(rollout, spec, { value, referenceValue }, false, now).kind === 'failed';
+  const sample = selectSampleToAnalyse(spec, fullRangeSample, failsOverFullRange);
   if (sample?.kind !== 'value') {
     const reason = describeUnusableSample(sample, subject) ?? `no value for ${subject}`;
     return recordMissingValue(rollout, metric, spec, reason, now);
