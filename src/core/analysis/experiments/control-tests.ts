@@ -9,8 +9,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
 import { sumBy } from '../../../base/util/sums.ts';
-import type { VersionRole } from '../../../base/util/units.ts';
-import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { countRequestsInRange, groupByPod } from '../counting/intervals.ts';
 import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES } from '../counting/trickle-successes.ts';
 import { isClearlySlower, measureLaterHalf } from '../questions/speed/lasting-slowdown.ts';
@@ -26,7 +25,7 @@ interface ControlReading {
   readonly measured: SymptomLevel;
   /** False while more requests could change the result. If the control's time is up, the reading counts as it is. */
   readonly isComplete: boolean;
-  /** What the service does with any version. Unset if the control lacks the symptom. */
+  /** What the service does with any version, which may excuse the canary. Unset if the control lacks the symptom. */
   readonly explanation?: Pick<Control, 'warmUp' | 'routedShare' | 'slowRoute' | 'laterHalf'>;
 }
 

@@ -204,17 +204,17 @@ const assessBeforeNewScrapes = (recheck: Recheck, metric: MetricState, symptom: 
 };
 
 /**
- * Assesses a symptom of the canary that raises the service's total too little for a reliable recheck. It is `certain`
- * unless an incident or one client may be its cause. Then it gets a weak recheck, or is `too-small` for now.
+ * A symptom is faint if it raises the service's total too little for a reliable recheck. At full weight it is never
+ * `certain`, because the canary is compared with stable's whole rollout, which may have ended in the same incident.
  */
-const assessFaintSymptom = (rollout: Rollout, metric: MetricState, doubt: Doubt): SymptomAssessment => {
-  const { plan, step } = rollout;
-  // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.
-  if (hasFullWeight(rollout, metric)) {
-    if (hasTotalRisen(doubt)) return { kind: 'doubtful', doubt };
-    const isLevelMeasured = countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0;
-    return { kind: isLevelMeasured ? 'too-small' : 'unmeasured' };
-  }
+const assessFaintSymptomAtFullWeight = (rollout: Rollout, metric: MetricState, doubt: Doubt): SymptomAssessment => {
+  if (hasTotalRisen(doubt)) return { kind: 'doubtful', doubt };
+  const isLevelMeasured = countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0;
+  return { kind: isLevelMeasured ? 'too-small' : 'unmeasured' };
+};
+
+/** A faint symptom is `certain` unless one client may be its cause. Then it is `too-small` until the last step. */
+const assessFaintSymptom = ({ plan, step }: Rollout, doubt: Doubt): SymptomAssessment => {
   // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom.
   const mayBeOneClient = doubt.signal === 'client-errors' || hasStickySessions(plan.target);
   if (!mayBeOneClient) return { kind: 'certain' };
@@ -248,5 +248,6 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
     return assessBeforeNewScrapes(lastRecheck, metric, symptom);
   const doubt = measureSymptomLevels(rollout, metric, symptom);
   if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
-  return assessFaintSymptom(rollout, metric, doubt);
+  if (hasFullWeight(rollout, metric)) return assessFaintSymptomAtFullWeight(rollout, metric, doubt);
+  return assessFaintSymptom(rollout, doubt);
 };

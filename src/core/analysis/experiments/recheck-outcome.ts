@@ -1,4 +1,5 @@
-// Decides whether a symptom stopped or continued while the canary had no traffic.
+// Decides what a symptom did while the canary had no traffic. `stopped` blames the canary, and `continued` clears it.
+// `recovered` blames it only if the symptom returns with the weight and ends again. With `no-data`, the finding stands.
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
@@ -91,7 +92,7 @@ const measureBaseline = (metric: MetricState, since: Ms): Recheck['baseline'] =>
   return { counts, ms: countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since)) };
 };
 
-const buildEndedResult = ({ rollout, doubt }: RunningRecheck): RecheckResult => ({
+const blameCanary = ({ rollout, doubt }: RunningRecheck): RecheckResult => ({
   outcome: mustSymptomReturn(rollout, doubt) ? 'recovered' : 'stopped',
   baseline: null,
 });
@@ -106,28 +107,37 @@ const getRecheckEnd = ({ rollout, doubt, since, durationMs, isStableOutage }: Ru
   return since + Math.max(durationMs, mayBeOverloaded && !isStableOutage ? MAX_DEGRADED_HOLD_MS : 0);
 };
 
-/** Decides a recheck that has had its planned length, or returns null to extend it. `score` covers all of it. */
-const decideAfterPlannedLength = (running: RunningRecheck, score: number, now: Ms): RecheckResult | null => {
-  const { rollout, metric, doubt, since, durationMs, isStableOutage } = running;
-  const { counterIntervalMs, noDataTimeoutMs } = rollout.plan.timings;
-  // A slow recovery shows only in the last scrapes. Two intervals hold a whole scrape of each pod.
-  const latePeriodMs = Math.max(durationMs / 2, 2 * counterIntervalMs);
-  if (scoreSymptomContinued(running, now - latePeriodMs) <= -CLEAR_LOG_ODDS) return buildEndedResult(running);
+/** True if the symptom is clearly gone in the last scrapes, which alone show a slow recovery. */
+const hasSymptomStoppedLate = (running: RunningRecheck, now: Ms): boolean => {
+  // Two intervals hold a whole scrape of each pod.
+  const latePeriodMs = Math.max(running.durationMs / 2, 2 * running.rollout.plan.timings.counterIntervalMs);
+  return scoreSymptomContinued(running, now - latePeriodMs) <= -CLEAR_LOG_ODDS;
+};
 
-  const endsAt = getRecheckEnd(running, score);
-  if (now < endsAt) return null;
-  // Scrapes that stopped early would miss a late recovery.
+/** True if the scrapes come near the recheck's end. Scrapes that stopped early would miss a late recovery. */
+const hasDataUntilEnd = ({ rollout, metric, since, durationMs }: RunningRecheck, endsAt: Ms): boolean => {
   const lastScrape = metric.recentScrapes?.readings.stable.at(-1);
   const hasLateScrape = lastScrape !== undefined && lastScrape.to >= endsAt - durationMs / 2;
-  const hasData = computeObservedMs(metric, since, counterIntervalMs) > 0 && hasLateScrape;
-  if (!hasData) return now < endsAt + noDataTimeoutMs ? null : { outcome: 'no-data', baseline: null };
+  return computeObservedMs(metric, since, rollout.plan.timings.counterIntervalMs) > 0 && hasLateScrape;
+};
 
-  // An unclear score counts against the canary, with two exceptions. The request rate also drifts by itself, and a
-  // rollback to a broken stable is the worst outcome.
-  const mustClearlyRecover = doubt.signal === 'unanswered' || isStableOutage;
-  const minScoreToContinue = mustClearlyRecover ? -MIN_LOG_ODDS_RECOVERED : MIN_LOG_ODDS_CONTINUED;
-  if (score < minScoreToContinue) return buildEndedResult(running);
-  return { outcome: 'continued', baseline: measureBaseline(metric, since) };
+/** True if a recheck's final score blames the canary. The higher the score, the likelier that the symptom continued. */
+const doesScoreBlameCanary = ({ doubt, isStableOutage }: RunningRecheck, score: number): boolean => {
+  // The request rate also drifts by itself, and a rollback to a broken stable is the worst outcome.
+  const hasBenefitOfDoubt = doubt.signal === 'unanswered' || isStableOutage;
+  const minScoreToClearCanary = hasBenefitOfDoubt ? -MIN_LOG_ODDS_RECOVERED : MIN_LOG_ODDS_CONTINUED;
+  return score < minScoreToClearCanary;
+};
+
+/** Decides a recheck that has had its planned length, or returns null to extend it. `score` covers all of it. */
+const decideAfterPlannedLength = (running: RunningRecheck, score: number, now: Ms): RecheckResult | null => {
+  if (hasSymptomStoppedLate(running, now)) return blameCanary(running);
+  const endsAt = getRecheckEnd(running, score);
+  if (now < endsAt) return null;
+  if (!hasDataUntilEnd(running, endsAt))
+    return now < endsAt + running.rollout.plan.timings.noDataTimeoutMs ? null : { outcome: 'no-data', baseline: null };
+  if (doesScoreBlameCanary(running, score)) return blameCanary(running);
+  return { outcome: 'continued', baseline: measureBaseline(running.metric, running.since) };
 };
 
 /**
@@ -142,14 +152,14 @@ export const findRecheckOutcome = (
   now: Ms,
 ): RecheckResult | null => {
   const metric = rollout.analysis.metrics.find(({ name }) => name === rollbackReason.metric);
-  // Without its metric, nothing can excuse the finding. `stopped` confirms it.
+  // Without its metric, nothing can excuse the finding.
   if (metric === undefined) return { outcome: 'stopped', baseline: null };
   const durationMs = getRecheckDurationMs(rollout.plan, doubt);
   const isStableOutage = rollbackReason.cause === 'breaks-stable';
   const running: RunningRecheck = { rollout, metric, doubt, since, durationMs, isStableOutage };
 
   const score = scoreSymptomContinued(running, since);
-  if (score <= -CLEAR_LOG_ODDS) return buildEndedResult(running);
+  if (score <= -CLEAR_LOG_ODDS) return blameCanary(running);
   if (isStableOutage && score >= CLEAR_LOG_ODDS && now - since >= MIN_OUTAGE_RECHECK_MS)
     return { outcome: 'continued', baseline: null };
   return now - since < durationMs ? null : decideAfterPlannedLength(running, score, now);

@@ -1,7 +1,6 @@
 // Measures the service's warm-up and routed share during a rollout, for the next release.
 
-import type { MetricState } from '../../../base/model/metric.ts';
-import { areCountsComplete } from '../../../base/model/metric.ts';
+import { areCountsComplete, type MetricState } from '../../../base/model/metric.ts';
 import { isDetectingHangs } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ServiceProfile } from '../../../base/model/service-profile.ts';

@@ -3,8 +3,7 @@ import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { CountsByVersion, UserCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { hasRelativeThreshold } from '../../../base/model/metric-spec.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { isFromPreset } from '../../../base/model/planned-metric.ts';
+import { isFromPreset, type PlannedCounter, type PlannedLatency } from '../../../base/model/planned-metric.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import { findRunningControl } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -129,9 +128,9 @@ const findNoDataReason = (
   updates: Readonly<Record<VersionRole, VersionUpdate>>,
 ): string | null => {
   const { noDataReason } = updates[versionUnderTest];
+  if (noDataReason !== null) return noDataReason;
   const needsReference = spec.judge !== 'thresholds' || hasRelativeThreshold(spec.gate);
-  if (noDataReason !== null || !needsReference) return noDataReason;
-  return updates[getOtherVersion(versionUnderTest)].noDataReason;
+  return needsReference ? updates[getOtherVersion(versionUnderTest)].noDataReason : null;
 };
 
 /**
@@ -312,7 +311,9 @@ const updateVersionCounts = (metric: MetricState, version: VersionRole, poll: Po
   const sample = samples[version];
   const noDataReason =
     describeUnusableSample(sample, version) ??
-    describeMissingCounters(spec, version, sample) ??
+    (spec.kind === 'counted'
+      ? describeMissingCounters(version, sample)
+      : describeMissingBuckets(spec, version, sample)) ??
     describeFallingCounters(rollout, spec, version, sample);
   const hasCounters = sample?.kind === 'counters' || sample?.kind === 'buckets';
   if (noDataReason !== null || !hasCounters) return { ...NOT_SCRAPED, metric, noDataReason, counterGap: 'open' };
@@ -431,15 +432,13 @@ const describeFallingCounters = (
   return `\`${key}\` does not select counters. ${owner} values keep decreasing`;
 };
 
-/**
- * Explains which counters or buckets a sample lacks, or returns null. A histogram must have the user's `bound`, but its
- * other bounds may differ between the versions.
- */
-const describeMissingCounters = (spec: PlannedCounter, version: VersionRole, sample?: Sample): string | null => {
-  if (spec.kind === 'counted') {
-    if (sample?.kind !== 'counters') return `no counters from the ${version}`;
-    return sample.requests.length === 0 ? `no data from the ${version}` : null;
-  }
+const describeMissingCounters = (version: VersionRole, sample?: Sample): string | null => {
+  if (sample?.kind !== 'counters') return `no counters from the ${version}`;
+  return sample.requests.length === 0 ? `no data from the ${version}` : null;
+};
+
+/** Says what a histogram lacks, or returns null. Apart from the user's `bound`, the versions' bounds may differ. */
+const describeMissingBuckets = (spec: PlannedLatency, version: VersionRole, sample?: Sample): string | null => {
   if (sample?.kind !== 'buckets') return `no histogram buckets from the ${version}`;
   const bounds = sample.buckets.map(({ bound }) => bound);
   if (!bounds.includes(Number.POSITIVE_INFINITY)) return `no bucket with le="+Inf" from the ${version}`;
@@ -521,18 +520,22 @@ const findResumeTime = ({ uncountedSince, cursors, sampledAt }: MetricState, ver
   return uncountedSince?.[version] ?? earlierJobSampledAt;
 };
 
-/** Returns the time from which a step's requests count: the step's start while it is held, or else the stage's. */
+/** Returns the time from which a step's requests count. That is its start while it is held, and else the stage's. */
 const getStepCountsStartTime = (rollout: Rollout, metric: MetricState, version: VersionRole): Ms => {
-  const { phase, stage, record } = rollout;
-  const stepStart = record.steps.at(-1)?.startedAt ?? stage.since;
-  const isInStep = hasStageFlag(stage, 'holdsStep');
   const resumedFrom = findResumeTime(metric, version);
-  if (resumedFrom === null) return isInStep ? stepStart : stage.since;
-  // A resumed rollout never counts from before `resumedFrom`, so that no request is counted twice. While the step's
-  // weight is in place, it does reach back before the current stage, so that none of the step's requests is skipped.
-  const isStepWeightInPlace = isInStep || phase === 'progressing' || hasStageFlag(stage, 'followsLastStep');
-  return Math.max(resumedFrom, isStepWeightInPlace ? stepStart : stage.since);
+  if (resumedFrom !== null) return getResumedCountsStartTime(rollout, resumedFrom);
+  return hasStageFlag(rollout.stage, 'holdsStep') ? getStepStart(rollout) : rollout.stage.since;
 };
+
+/** A resumed job counts no request twice, and skips none of a step whose weight is still in place. */
+const getResumedCountsStartTime = (rollout: Rollout, resumedFrom: Ms): Ms => {
+  const { phase, stage } = rollout;
+  const isStepWeightInPlace =
+    hasStageFlag(stage, 'holdsStep') || phase === 'progressing' || hasStageFlag(stage, 'followsLastStep');
+  return Math.max(resumedFrom, isStepWeightInPlace ? getStepStart(rollout) : stage.since);
+};
+
+const getStepStart = ({ record, stage }: Rollout): Ms => record.steps.at(-1)?.startedAt ?? stage.since;
 
 /**
  * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is the

@@ -42,11 +42,11 @@ const findWeakEvidence = ({ plan }: Rollout, metric: MetricState): Concern | nul
   const { requests } = canary;
   if (requests < 1) return null;
   const upperBound = computeUpperBound(canary);
+  const spec = plan.metrics.find(({ name }) => name === metric.name);
   // The errors that a query's threshold accepts are no concern, so the canary's own rate takes the place of stable's.
-  const hasOnlyThresholds = plan.metrics.some((spec) => spec.name === metric.name && !isComparedWithStable(spec));
-  if (upperBound - computeFailureRatio(hasOnlyThresholds ? canary : stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
-  const isPartial = selectsSomeRoutes(plan.metrics.find(({ name }) => name === metric.name));
-  const scope = isPartial ? ` in "${metric.name}"` : '';
+  const acceptedRate = computeFailureRatio(spec !== undefined && !isComparedWithStable(spec) ? canary : stable);
+  if (upperBound - acceptedRate <= MAX_UNEXCLUDED_ERROR_RATE) return null;
+  const scope = selectsSomeRoutes(spec) ? ` in "${metric.name}"` : '';
   const loadAdvice = isWorker(plan) || plan.load !== undefined ? '' : ' or add `load`';
   return {
     kind: 'weak-evidence',

@@ -1,8 +1,7 @@
 // Detects a canary that stops responding at full load. An app never counts a request that hangs, and a router counts it
 // only when the client gives up. Until then, the only sign is that responses are missing.
 
-import type { MetricState, StepTraffic } from '../../../base/model/metric.ts';
-import { areCountsComplete } from '../../../base/model/metric.ts';
+import { areCountsComplete, type MetricState, type StepTraffic } from '../../../base/model/metric.ts';
 import { isDetectingHangs } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -24,8 +23,7 @@ import { buildFailure, buildVerdict } from '../questions/answer.ts';
 import { answerServiceTotal } from '../questions/share/service-total.ts';
 import { type EventRate, scorePoissonExcess, scorePoissonShortfall } from '../statistics/poisson.ts';
 import { findExplainingRecheck } from '../windows/rechecks.ts';
-import type { Check } from './check.ts';
-import { hasReachedMaxHold } from './check.ts';
+import { type Check, hasReachedMaxHold } from './check.ts';
 
 /** The first scrapes at full load are suspect if they have clearly less than this share of the expected responses. */
 const MIN_SHARE_OF_EXPECTED_RESPONSES = 0.9;
@@ -116,14 +114,16 @@ const findExpectedResponses = (rollout: Rollout, metric: MetricState): EventRate
     return { events: countAllRequests(recheck.baseline.counts), exposure: recheck.baseline.ms };
   const lastStep = findLastStepTraffic(rollout, metric);
   if (lastStep !== undefined) return { events: lastStep.canary + lastStep.stable, exposure: lastStep.ms };
-  const history = plan.target.selectors === undefined ? null : findRateInHistory(plan.analysis, metric.name);
+  if (plan.target.selectors === undefined) return null;
+  const history = findRateInHistory(plan.analysis, metric.name);
   return history && { events: history.requests, exposure: history.durationMs };
 };
 
 /** Returns how many scrape targets count the canary's requests: its ready pods or the router's, and at least 1. */
 const countCanaryTargets = (rollout: Rollout, metric: MetricState): number => {
   const seriesNamePods = listFirstPodScrapeTimes(rollout, metric, 'canary').length > 0;
-  return (seriesNamePods ? rollout.observation?.canary?.ready : listLastCanaryScrapes(rollout, metric).size) || 1;
+  if (seriesNamePods) return Math.max(1, rollout.observation?.canary?.ready ?? 0);
+  return Math.max(1, listLastCanaryScrapes(rollout, metric).size);
 };
 
 /** True if the last scrape of a canary target has failed. The service's request rate would then come out too low. */

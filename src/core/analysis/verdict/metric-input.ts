@@ -1,8 +1,7 @@
 // Collects everything that the verdict of a counter metric depends on.
 
 import type { MetricState } from '../../../base/model/metric.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { isFromPreset } from '../../../base/model/planned-metric.ts';
+import { isFromPreset, type PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { isLowTrafficStep } from '../counting/low-traffic.ts';

@@ -15,8 +15,7 @@ import { analyseMetrics } from '../questions/compare-rates.ts';
 import type { AnalysisContext } from '../questions/scored-metric.ts';
 import { analyseMatchStep } from '../questions/success/match-step.ts';
 import { countAnalysedSteps, getEvidenceStepIndex } from '../windows/comparing.ts';
-import type { Check } from './check.ts';
-import { hasReachedMaxHold } from './check.ts';
+import { type Check, hasReachedMaxHold } from './check.ts';
 import { hasFailingReference } from './failing-reference.ts';
 import { buildMetricInput } from './metric-input.ts';
 import { judgeSharedCounters } from './other-sources.ts';
@@ -51,7 +50,8 @@ const computeVerdict = (
 };
 
 /** Every success in shared counters did happen, so they can still show that the canary is silent. */
-const judgeUnusableMetric = (rollout: Rollout, spec: PlannedMetric | undefined, metric: MetricState): MetricVerdict => {
+const judgeUnusableMetric = (rollout: Rollout, metric: MetricState): MetricVerdict => {
+  const spec = findSpec(rollout, metric);
   const verdict = judgeSharedCounters(rollout, metric);
   if (spec === undefined || spec.kind === 'measured') return verdict;
   const silence = pickWorstAnswer(checkTrickleIsAnswered(rollout, spec, metric), askShare(rollout, spec, metric));
@@ -89,7 +89,7 @@ const buildAnalysisContext = (rollout: Rollout): AnalysisContext => {
   };
 };
 
-/** Runs the sequential test on all metrics that only the comparison with stable judges, and returns each verdict. */
+/** Runs the sequential test on the metrics that it alone judges, except those with a failing reference. */
 const compareWithStable = (rollout: Rollout, context: AnalysisContext) => {
   const inputs = rollout.analysis.metrics.flatMap((metric) => {
     const spec = findAnalysableSpec(rollout, metric);
@@ -113,22 +113,22 @@ export const withMetricVerdicts = (rollout: Rollout): readonly MetricState[] => 
   const comparisonsBySpec = compareWithStable(rollout, context);
   return metrics.map((metric) => {
     const hasSharedCounters = !isMetricInUse(rollout, metric.name);
-    if (hasSharedCounters)
-      return { ...metric, verdict: judgeUnusableMetric(rollout, findSpec(rollout, metric), metric) };
+    if (hasSharedCounters) return { ...metric, verdict: judgeUnusableMetric(rollout, metric) };
     const spec = findAnalysableSpec(rollout, metric);
     if (spec === undefined) return metric;
-    if (hasFailingReference(rollout, spec, metric))
-      return { ...metric, verdict: buildVerdict('ignored', 'not compared, because stable fails too many requests') };
     const comparison =
       spec.judge === 'comparison'
         ? comparisonsBySpec.get(spec)
         : analyseRecognisedQuery(rollout, spec, spec.gate, metric, context);
-    return comparison ? { ...metric, verdict: computeVerdict(rollout, spec, metric, comparison) } : metric;
+    // Only a metric with a failing reference is missing from `comparisonsBySpec`.
+    if (comparison === undefined)
+      return { ...metric, verdict: buildVerdict('ignored', 'not compared, because stable fails too many requests') };
+    return { ...metric, verdict: computeVerdict(rollout, spec, metric, comparison) };
   });
 };
 
 /** Marks a metric as not analysed before the selector switch, because the canary has no users yet. */
-export const withBaselineVerdict = (metric: MetricState): MetricState => {
+const withBaselineVerdict = (metric: MetricState): MetricState => {
   const { requests = 0 } = metric.streams[0]?.total.stable ?? {};
   const explanation = `no users on the canary yet. Stable's baseline has ${formatCount(requests)} requests`;
   return metric.streams.length === 0 ? metric : { ...metric, verdict: buildVerdict('ignored', explanation) };

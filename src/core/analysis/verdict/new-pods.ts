@@ -40,27 +40,29 @@ const listPeriodsSinceRecheck = ({ analysis }: Rollout, metric: MetricState): re
 };
 
 /**
- * Returns the latency of the pods that followed a control, if they are slow like the first ones. Each level is a
- * multiple of stable's latency. If the warm-up allows 1 and the first pods had 4, the new ones need at least 2.
+ * Returns the latency from which pods are slow like those before a control, as a multiple of stable's. If the warm-up
+ * allows 1 and the first pods had 4, the new ones need at least 2.
  */
+const computeMinRepeatedLevel = (control: Control, allowedLevel: number, requests: number): number => {
+  // A warm-up is measured on the control's few requests, which adds to the error. Infinity adds none, and 0 makes any
+  // slowdown insignificant.
+  const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (control.measured?.requests ?? 0);
+  const factorBeyondChance = computeSignificantFactor(requests, warmUpRequests);
+  const factorHalfwayToFirstPods = Math.sqrt(control.canary.level / allowedLevel);
+  return allowedLevel * Math.max(factorBeyondChance, RELEVANT_SLOWDOWN.factor, factorHalfwayToFirstPods);
+};
+
+/** Returns the latency of the pods that followed a control, as a multiple of stable's, if they are slow again. */
 const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Control): SymptomLevel | null => {
   // This test uses few requests, so it runs only if the control did not explain the first pods' slowdown.
   if (computeUnexplainedSlowdown(control) < RELEVANT_SLOWDOWN.factor) return null;
   const periods = listPeriodsSinceRecheck(rollout, metric);
   const requests = sumPeriods(periods, 'requests');
   if (requests < FIRST_REQUESTS) return null;
-
   const warmUp = getKnownWarmUp(rollout);
   const allowedExtraPerRequest = sumBy(periods, (period) => computeLatencyAllowance(warmUp, period)) / requests;
-  const allowedLevel = 1 + allowedExtraPerRequest;
-  // A warm-up is measured on the control's few requests, which adds to the error. Infinity adds none, and 0 makes any
-  // slowdown insignificant.
-  const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (control.measured?.requests ?? 0);
-  const factorBeyondChance = computeSignificantFactor(requests, warmUpRequests);
-  const factorHalfwayToFirstPods = Math.sqrt(control.canary.level / allowedLevel);
-  const minLevel = allowedLevel * Math.max(factorBeyondChance, RELEVANT_SLOWDOWN.factor, factorHalfwayToFirstPods);
   const level = computeRelativeLatency(periods);
-  return level >= minLevel ? { level, requests } : null;
+  return level >= computeMinRepeatedLevel(control, 1 + allowedExtraPerRequest, requests) ? { level, requests } : null;
 };
 
 const NO_EXCUSE: NewPodAssessment = { mayWarmUp: false, areSlow: false };

@@ -2,15 +2,13 @@
 
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import { areCountsComplete, getCountQuality } from '../../../base/model/metric.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { canAnswer, isDetectingHangs } from '../../../base/model/planned-metric.ts';
+import { canAnswer, isDetectingHangs, type PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { buildFailure, buildVerdict, holdAtEndOfStep } from '../questions/answer.ts';
 import { mayBeOnlyProbes } from '../questions/share/silence.ts';
 import { findObviousFailure } from '../statistics/backstop.ts';
-import type { Check } from './check.ts';
-import { getStepProgress } from './check.ts';
+import { type Check, getStepProgress } from './check.ts';
 
 const countCanarySuccesses = ({ total: { canary } }: MetricState): number => canary.requests - canary.failures;
 
@@ -77,6 +75,18 @@ const hasCounterOutgrownProbes = ({ record }: Rollout, { busiestPoints = {} }: M
     .flatMap(([, points]) => points)
     .some(([at, value]) => value > (MAX_PROBES_PER_WORKER_MINUTE * (at - record.startedAt)) / 60_000);
 
+/** Once the counters are known to be shared, their counts by step are unusable, and only their height shows users. */
+const doOwnCountersShowUsers = (rollout: Rollout, metric: MetricState): boolean => {
+  const steps = isMetricInUse(rollout, metric.name) ? (metric.traffic?.countsByStep ?? []) : [];
+  return steps.some((step) => !mayBeOnlyProbes(step)) || hasCounterOutgrownProbes(rollout, metric);
+};
+
+/** True if a complete count of responses has a success of the canary. Only a metric that counts them has `traffic`. */
+const doesCompleteSourceShowUsers = ({ analysis: { metrics } }: Rollout): boolean =>
+  metrics.some(
+    (metric) => areCountsComplete(metric) && metric.traffic !== undefined && countCanarySuccesses(metric) > 0,
+  );
+
 /**
  * Counters that fall cannot be compared with the weight, so a canary that hangs would pass on its probes. If the team
  * asked for them, the last step ends only once they or another source show that the canary has served users.
@@ -87,14 +97,7 @@ export const askWhetherFallingCountersShowUsers: Check = (rollout, spec, metric)
   // These points are only kept once a counter has fallen without a restart.
   const hasCounterFallen = metric.busiestPoints !== undefined;
   if (!isAskedFor || !progress.isLastStep || !hasCounterFallen) return null;
-  // Only a metric that counts responses by step has `traffic`.
-  const doesCompleteSourceShowUsers = rollout.analysis.metrics.some(
-    (other) => areCountsComplete(other) && other.traffic !== undefined && countCanarySuccesses(other) > 0,
-  );
-  // Once the counters are known to be shared, their counts by step are unusable.
-  const doesStepShowUsers =
-    isMetricInUse(rollout, spec.name) && metric.traffic?.countsByStep.some((step) => !mayBeOnlyProbes(step));
-  if (doesCompleteSourceShowUsers || doesStepShowUsers || hasCounterOutgrownProbes(rollout, metric)) return null;
+  if (doesCompleteSourceShowUsers(rollout) || doOwnCountersShowUsers(rollout, metric)) return null;
   const explanation = `its counters fall without a restart, and none shows more than health probes. The canary may hang`;
   return holdAtEndOfStep(buildFailure('shared-counters', explanation), progress);
 };

@@ -12,25 +12,27 @@ import type { AnalysisContext } from '../questions/scored-metric.ts';
 import { checkThresholds, formatFailedMeasurements, hasNonZeroWeight } from '../thresholds/threshold.ts';
 import { buildMetricInput } from './metric-input.ts';
 
-/**
- * Returns `pending` until the query has a value and enough requests, and then null. With little traffic, only the last
- * step waits, for the requests of all steps together, and a step without any request is `ignored`.
- */
+/** Returns `pending` while the step lacks requests. With little traffic, only the last step waits, for all steps'. */
 const checkEnoughRequests = (rollout: Rollout, metric: MetricState, isLastStep: boolean): MetricVerdict | null => {
-  const { versionUnderTest: subject, step, streams, lastValues } = metric;
-  const [name, requests] = [formatVersionName(subject), step[subject].requests];
-  const waitFor = (needed: number, count: number, period: string): MetricVerdict =>
-    buildVerdict('pending', `${name} had ${formatCount(count)} of the ${needed} user requests that ${period} needs`);
-  const isLowTraffic = isLowTrafficStep(rollout, metric);
-  const { minRequests } = getRequestMinimum(rollout.plan, metric.name);
-  if (!isLowTraffic && requests < minRequests) return waitFor(minRequests, requests, 'this step');
+  const { versionUnderTest: subject, step, streams } = metric;
+  const waitFor = (needed: number, count: number, period: string): MetricVerdict | null => {
+    const state = `${formatVersionName(subject)} had ${formatCount(count)} of the ${needed} user requests`;
+    return count < needed ? buildVerdict('pending', `${state} that ${period} needs`) : null;
+  };
+  if (!isLowTrafficStep(rollout, metric))
+    return waitFor(getRequestMinimum(rollout.plan, metric.name).minRequests, step[subject].requests, 'this step');
   // Every stream counts the same requests, and a metric without a stream has counted none.
-  const total = streams[0]?.total[subject].requests ?? 0;
-  if (isLowTraffic && isLastStep && total < MIN_REQUESTS_FOR_QUERY)
-    return waitFor(MIN_REQUESTS_FOR_QUERY, total, 'a release');
+  return isLastStep ? waitFor(MIN_REQUESTS_FOR_QUERY, streams[0]?.total[subject].requests ?? 0, 'a release') : null;
+};
+
+/** Returns `pending` until the query has a value. With little traffic, a step without any request is `ignored`. */
+const checkHasValue = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
+  const { versionUnderTest: subject, step, lastValues } = metric;
   if (lastValues[subject] !== null) return null;
+  const name = formatVersionName(subject);
   // Requests without a value mean that the new version lacks a series that the query needs.
-  if (requests > 0 || !isLowTraffic) return buildVerdict('pending', `no value for ${name} yet`);
+  const isValueDue = step[subject].requests > 0 || !isLowTrafficStep(rollout, metric);
+  if (isValueDue) return buildVerdict('pending', `no value for ${name} yet`);
   return buildVerdict('ignored', `${name} had no user request in this step`);
 };
 
@@ -38,7 +40,7 @@ const checkEnoughRequests = (rollout: Rollout, metric: MetricState, isLastStep: 
 const checkGate = (rollout: Rollout, gate: RecognisedGate, metric: MetricState, isLastStep: boolean): MetricVerdict => {
   const breach = metric.queryWindow?.breach;
   if (breach !== undefined) return buildVerdict(breach.isFinal ? 'failed' : 'held', breach.why);
-  const shortage = checkEnoughRequests(rollout, metric, isLastStep);
+  const shortage = checkEnoughRequests(rollout, metric, isLastStep) ?? checkHasValue(rollout, metric);
   if (shortage !== null) return shortage;
   const { canary, stable } = metric.lastValues;
   const needsStable = metric.versionUnderTest === 'canary' && hasNonZeroWeight(rollout, 'stable');

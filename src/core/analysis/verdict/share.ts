@@ -1,9 +1,7 @@
 // Asks whether the canary answered its share. This file chooses the counts, and questions/share/ judges them.
 
-import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import { areCountsComplete } from '../../../base/model/metric.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { canAnswer, isDetectingHangs, isFromPreset } from '../../../base/model/planned-metric.ts';
+import { areCountsComplete, type MetricState, type MetricVerdict } from '../../../base/model/metric.ts';
+import { canAnswer, isDetectingHangs, isFromPreset, type PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { selectsSomeRoutes } from '../../../base/model/query-value.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -19,15 +17,12 @@ import { groupByPod } from '../counting/intervals.ts';
 import { countAllRequests } from '../counting/service-counts.ts';
 import { canRecheckMetric } from '../experiments/doubt.ts';
 import { canRunControl } from '../experiments/plan-control.ts';
-import type { StepProgress } from '../questions/answer.ts';
-import { pickWorstAnswer } from '../questions/answer.ts';
+import { pickWorstAnswer, type StepProgress } from '../questions/answer.ts';
 import { scoreHangsByTotals, toServiceTotal } from '../questions/share/hang-or-bypass.ts';
-import type { PodWork, RecentPodWork } from '../questions/share/jobs.ts';
-import { answerShareOfJobs, answerStoppedPods } from '../questions/share/jobs.ts';
+import { answerShareOfJobs, answerStoppedPods, type PodWork, type RecentPodWork } from '../questions/share/jobs.ts';
 import type { ServiceRate, ShareWindow, Split } from '../questions/share/share-counts.ts';
 import { MIN_EXPECTED_REQUESTS } from '../questions/share/share-counts.ts';
-import type { ShortfallCounts } from '../questions/share/shortfall.ts';
-import { answerShortfall } from '../questions/share/shortfall.ts';
+import { answerShortfall, type ShortfallCounts } from '../questions/share/shortfall.ts';
 import type { IdleLimits } from '../questions/share/silence.ts';
 import {
   answerIdleSessions,
@@ -38,8 +33,7 @@ import {
   type SilentPeriod,
 } from '../questions/share/silence.ts';
 import { findExplainingRecheck } from '../windows/rechecks.ts';
-import type { Check } from './check.ts';
-import { getStepProgress } from './check.ts';
+import { type Check, getStepProgress } from './check.ts';
 import { askShareAtFullLoad } from './full-load.ts';
 import { askWhetherFallingCountersShowUsers, isOutcounted } from './other-sources.ts';
 
@@ -106,29 +100,30 @@ const findRateWithoutCanary = (rollout: Rollout, name: string): ServiceRate | nu
   return { requests: countAllRequests(baseline.counts), durationMs: baseline.ms, dispersion: history?.dispersion ?? 1 };
 };
 
+/** Lists the steps' responses, without those before a recheck that measured a new, lower rate of requests. */
+const listComparableWindows = (rollout: Rollout, metric: MetricState, routedShare: number | undefined) => {
+  const windows = listWatchedWindows(rollout, metric.traffic, routedShare);
+  const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
+  if (recheck === undefined) return windows;
+  return windows.filter(({ step }) => (rollout.record.steps[step]?.startedAt ?? 0) >= recheck.startedAt);
+};
+
 /** Asks whether the canary has fewer responses than its weight should yield, because some of its requests hang. */
 const askShortfall = ({ rollout, spec, metric, progress, split }: ShareSource): MetricVerdict | null => {
   // A good version may count the requests of some routes under others.
   if (split === 'queue' || !isDetectingHangs(spec) || selectsSomeRoutes(spec)) return null;
-  const { plan, record, traffic } = rollout;
-
   // Only this rollout's control can show that requests bypass the route. The last release's clients may have gone.
   const routedShare = findControlRoutedShare(rollout);
-  const weight = (traffic.desired.canary / ALL_TRAFFIC) * (routedShare ?? 1);
-  // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
-  const since = findExplainingRecheck(rollout, metric.name, 'unanswered')?.startedAt ?? 0;
-  const windows = listWatchedWindows(rollout, metric.traffic, routedShare).filter(
-    ({ step }) => (record.steps[step]?.startedAt ?? 0) >= since,
-  );
+  const weight = (rollout.traffic.desired.canary / ALL_TRAFFIC) * (routedShare ?? 1);
   const counts: ShortfallCounts = {
     split,
-    windows,
+    windows: listComparableWindows(rollout, metric, routedShare),
     withoutCanary: findRateWithoutCanary(rollout, metric.name),
     weight,
     msAtWeight: findCurrentWindow(rollout, metric)?.ms ?? 0,
     // Whole scrapes can clear a canary whose router was late. Only a split by request follows its weight so closely.
     wholeScrapes: split === 'requests' ? countWholeScrapes(metric, weight) : null,
-    scrapeMs: plan.timings.counterIntervalMs,
+    scrapeMs: rollout.plan.timings.counterIntervalMs,
     mistakenForProbes: countUsersMistakenForProbes(rollout, spec),
     // A control is run to measure the routed share, so none is needed once that is known.
     canRunControl: routedShare === undefined && canRunControl(rollout, spec, 'missing-responses'),
@@ -276,5 +271,6 @@ const askJobs = (source: ShareSource): MetricVerdict | null => {
 export const seemsTotalLower = (rollout: Rollout, { name, traffic }: MetricState): boolean => {
   const windows = attachStepWeights(traffic, rollout.plan, findControlRoutedShare(rollout));
   const totals = windows.map((window) => toServiceTotal(window));
-  return scoreHangsByTotals(totals, findRateInHistory(rollout.plan.analysis, name)) > 0;
+  const logOddsOfHangs = scoreHangsByTotals(totals, findRateInHistory(rollout.plan.analysis, name));
+  return logOddsOfHangs > 0;
 };

@@ -3,8 +3,7 @@
 
 import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { isCountingResponses } from '../../../base/model/planned-metric.ts';
+import { isCountingResponses, type PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumMatchingCounts } from '../../../base/model/readings.ts';
 import { formatProbeCondition, toReportedCountsByVersion } from '../../../base/model/reported-counts.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -19,11 +18,11 @@ import { canRecheckMetric } from '../experiments/doubt.ts';
 import { buildFailure, buildVerdict, pickWorstAnswer } from '../questions/answer.ts';
 import { countRequestsSinceStep, describePartOfStep, selectCountedResponses } from '../questions/counted-requests.ts';
 import { toShareOfRequests } from '../questions/success/client-errors.ts';
-import type { HistoryCounts } from '../questions/success/further-tests.ts';
 import {
   answerAgainstHistory,
   answerClientAborts,
   answerUncountedErrors,
+  type HistoryCounts,
   hasHardlyAnySuccess,
 } from '../questions/success/further-tests.ts';
 import { findWorstRoute, formatRouteErrorRates } from '../questions/success/route-errors.ts';
@@ -33,8 +32,7 @@ import { sanitiseCounts, ZERO_COUNTS } from '../statistics/evidence.ts';
 import { countAnalysedSteps } from '../windows/comparing.ts';
 import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
 import { findExplainingRecheck } from '../windows/rechecks.ts';
-import type { Check } from './check.ts';
-import { getStepProgress } from './check.ts';
+import { type Check, getStepProgress } from './check.ts';
 
 export const askSuccess: Check = (rollout, spec, metric) =>
   pickWorstAnswer(
@@ -55,14 +53,19 @@ const describeComparedRates = (rollout: Rollout, metric: MetricState, stream: Ev
   return step > 0 ? `${rates} over all steps` : `${rates}${describePartOfStep(counts, metric.step, step)}`;
 };
 
-/** Asks whether the canary fails more often than stable did before the rollout. A finding needs a recheck. */
+/** True if stable's history can judge the canary's errors. Each such finding needs a recheck. */
+const canCompareWithHistory = (rollout: Rollout, spec: PlannedCounter): boolean => {
+  if (spec.judge !== 'comparison' || !canRecheckMetric(rollout, spec)) return false;
+  // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
+  if (hasStickySessions(rollout.plan.target)) return false;
+  // Errors that continued in a recheck show that the history no longer describes the service.
+  return findExplainingRecheck(rollout, spec.name, 'errors') === undefined;
+};
+
+/** Asks whether the canary fails more often than stable did before the rollout. */
 const askAgainstHistory: Check = (rollout, spec, metric) => {
   const { plan, record, phase } = rollout;
-  if (spec.kind !== 'counted' || spec.judge !== 'comparison' || !canRecheckMetric(rollout, spec)) return null;
-  // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
-  if (hasStickySessions(plan.target)) return null;
-  // Errors that continued in a recheck show that the history no longer describes the service.
-  if (findExplainingRecheck(rollout, spec.name, 'errors')) return null;
+  if (spec.kind !== 'counted' || !canCompareWithHistory(rollout, spec)) return null;
   const calibration = {
     ...getMetricCalibration(plan.analysis, spec.name),
     dispersion: getCurrentDispersion(rollout, metric),
@@ -147,10 +150,13 @@ const askAnySuccess: Check = (rollout, spec, metric) => {
   return hasStatuses ? askAnySuccessByStatus(rollout, spec, metric) : askAnySuccessByFailures(rollout, spec, metric);
 };
 
-/**
- * Adds the route with the most evidence of a regression to a failed error rate, if that route stands out. It needs more
- * than one failure, at most half of the canary's requests, and at least three times its overall error rate.
- */
+/** True if a route has several failures, at most half of all requests, and at least three times their error rate. */
+const doesRouteStandOut = (route: RequestCounts, all: RequestCounts): boolean =>
+  route.failures > 1 &&
+  2 * route.requests <= all.requests &&
+  route.failures * all.requests >= 3 * all.failures * route.requests;
+
+/** Adds the route with the most evidence of a regression to a failed error rate, if that route stands out. */
 export const withWorstRoute = (
   rollout: Rollout,
   spec: PlannedCounter,
@@ -161,8 +167,7 @@ export const withWorstRoute = (
   if (verdict.kind !== 'failed' || verdict.cause || !isPresetCheckEnabled(spec.signals, 'per-route')) return verdict;
   const worst = findWorstRoute(metric.responsesByStep ?? [], getCurrentDispersion(rollout, metric));
   const all = metric.streams[0]?.evidence.subject ?? ZERO_COUNTS;
-  if (worst === null || worst.canary.failures <= 1 || 2 * worst.canary.requests > all.requests) return verdict;
-  if (worst.canary.failures * all.requests < 3 * all.failures * worst.canary.requests) return verdict;
+  if (worst === null || !doesRouteStandOut(worst.canary, all)) return verdict;
   const explanation = `${verdict.explanation}. Error rate ${formatRouteErrorRates(metric.counts, worst.route)}`;
   return { ...verdict, explanation, namesRoute: true };
 };

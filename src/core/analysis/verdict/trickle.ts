@@ -3,15 +3,19 @@
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { isDetectingHangs, isFromPreset } from '../../../base/model/planned-metric.ts';
+import { isDetectingHangs, isFromPreset, type PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { isMetricInUse } from '../../../base/model/query-value.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { mayCanaryHaveWorkers } from '../counting/quality.ts';
-import { countTrickleSuccesses, MIN_TRICKLE_SUCCESSES, sumSuccesses } from '../counting/trickle-successes.ts';
+import {
+  countTrickleSuccesses,
+  MIN_TRICKLE_SUCCESSES,
+  sumSuccesses,
+  type TrickleCounts,
+} from '../counting/trickle-successes.ts';
 import { STALLED_LATENCY_FACTOR } from '../experiments/control-harm.ts';
 import { canRunControl } from '../experiments/plan-control.ts';
 import { buildFailure } from '../questions/answer.ts';
@@ -21,7 +25,10 @@ import { computeRelativeLatency } from '../windows/pod-trend.ts';
 import type { Check } from './check.ts';
 import { isOutcounted } from './other-sources.ts';
 
-/** The canary looks broken below this share of stable's success rate. It is rolled back from `failures` failures on. */
+/**
+ * The canary looks broken below `successShare` of stable's success rate. It is rolled back once the number of its
+ * unsuccessful responses reaches `failures`. Unlike the error rate's failures, those can include 3xx and 4xx.
+ */
 export const BROKEN_CANARY = { successShare: 0.75, failures: 5 } as const;
 /**
  * The canary is silent with at most `successes` for users in `ms`, if `logOdds` rules out chance. A router may need
@@ -36,7 +43,7 @@ const SCRAPES_TO_REACH_EACH_WORKER = 16;
 /** A trickle that has shown nothing clear after this time gives way to the first weight. */
 const MAX_TRICKLE_MS: Ms = 90_000;
 
-/** `isProven` is false while the failures or the slowness may be only those of a pod's first requests. */
+/** `isProven` is false while the unsuccessful or slow responses may be only those of a pod's first requests. */
 type Breakage = Readonly<Record<'looksBroken' | 'isProven', boolean>>;
 
 /** The canary looks broken at many times stable's latency. That is proven once it is well past its first requests. */
@@ -52,11 +59,11 @@ const assessFailingCanary = (rollout: Rollout, spec: PlannedCounter, metric: Met
   // A stable without requests excuses no failure.
   const stableSuccessRate = ofStable.requests === 0 ? 1 : ofStable.successes / ofStable.requests;
   const looksBroken = ofCanary.successes < BROKEN_CANARY.successShare * stableSuccessRate * ofCanary.requests;
-  // Without a control, the failures must outlast a pod's first requests. Only a preset analyses a pod's first scrape,
-  // without which a control may not show its first failures.
+  // Without a control, the trouble must outlast a pod's first requests. Only a preset analyses a pod's first scrape,
+  // without which a control may not show how it starts.
   const hasControl = isFromPreset(spec) && canRunControl(rollout, spec, 'first-failures');
-  const minFailures = hasControl ? BROKEN_CANARY.failures : FIRST_REQUESTS + 1;
-  return { looksBroken, isProven: looksBroken && ofCanary.requests - ofCanary.successes >= minFailures };
+  const minUnsuccessful = hasControl ? BROKEN_CANARY.failures : FIRST_REQUESTS + 1;
+  return { looksBroken, isProven: looksBroken && ofCanary.requests - ofCanary.successes >= minUnsuccessful };
 };
 
 const assessBrokenCanary = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): Breakage =>
@@ -123,16 +130,18 @@ export const isAwaitingFirstWeight = (rollout: Rollout, spec: PlannedCounter, me
   return !isFirstWeightScraped && !assessBrokenCanary(rollout, spec, metric).isProven;
 };
 
-type TrickleCounts = ReturnType<typeof countTrickleSuccesses>;
-
-/** True if the canary has served users, or if the short time or chance may explain why it has not. */
+/**
+ * True if the canary has served users, or if the short time or chance may explain why it has not. The error rate's
+ * failures count as answers, because that rate judges them. It ignores 3xx and 4xx, so they are no answers.
+ */
 const mayCanaryBeAnswering = ({ timings }: Plan, counts: TrickleCounts): boolean => {
-  const { successes, failures, withProbes: successesWithProbes, expected, scrapedMs, hasSeries } = counts;
+  const { successes, failures: errorRateFailures, withProbes, expected, scrapedMs, hasSeries } = counts;
   // Prometheus may not have found the pod yet, and a pod's first scrape may only give its starting values.
   const minMs = SILENCE.ms + (hasSeries ? 0 : 2 * timings.counterIntervalMs);
   if (scrapedMs < minMs || successes > SILENCE.successes) return true;
-  // Supposed probes may have been users. Failures count as answers too, because the error rate judges them.
-  return scorePoissonShortfall(successesWithProbes + failures, expected) < SILENCE.logOdds;
+  // `withProbes` adds the supposed probes to `successes`, because they may have been users.
+  const possibleAnswers = withProbes + errorRateFailures;
+  return scorePoissonShortfall(possibleAnswers, expected) < SILENCE.logOdds;
 };
 
 const describeSilence = ({ scrapedMs, expected, hasSeries }: TrickleCounts): string => {

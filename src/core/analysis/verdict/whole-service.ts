@@ -4,7 +4,7 @@
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { Degradation, MetricState, MetricVerdict } from '../../../base/model/metric.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
+import type { PlannedCounter, PlannedErrors, PlannedLatency } from '../../../base/model/planned-metric.ts';
 import { findFailureLimit } from '../../../base/model/query-gate.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import { MAX_OVERLOAD_RETURN_MS, type Symptom } from '../../../base/model/recheck.ts';
@@ -50,25 +50,25 @@ export const findUsualRatio = ({ record: { steps } }: Rollout, spec: PlannedCoun
   const fromHistory = spec.signals?.baselineFailureRatios[index];
   if (fromHistory !== undefined) return fromHistory;
   if (steps.length < 2 || index > 0) return null;
-  const { requests, failures } = steps[0]?.metrics.find(({ name }) => name === spec.name) ?? {};
-  return requests && failures && requests.stable > 0 ? failures.stable / requests.stable : null;
+  const { requests, failures: failedOrSlow } = steps[0]?.metrics.find(({ name }) => name === spec.name) ?? {};
+  return requests && failedOrSlow && requests.stable > 0 ? failedOrSlow.stable / requests.stable : null;
 };
 
-/** Returns the share above which a version is degraded, or null if this latency is not worth asking about. */
-const computeLimit = (spec: PlannedCounter, bound: number | null, usualRatio: number): number | null => {
-  const { times, failed, slow } = DEGRADATION_LIMITS;
-  if (spec.kind === 'counted') {
-    // An error rate that the team's threshold or `floor` accepts is never a degradation.
-    const isRatioQuery = spec.judge !== 'comparison' && spec.gate.formula.statistic === 'failure-ratio';
-    const acceptedRatio = isRatioQuery ? findFailureLimit(spec.gate.formula, spec.gate) : spec.floor;
-    return Math.max(times * usualRatio, usualRatio + failed, acceptedRatio ?? 0);
-  }
+/** Returns the error rate above which a version is degraded. It is at least the team's threshold or `floor`. */
+const computeErrorLimit = (spec: PlannedErrors, usualRatio: number): number => {
+  const isRatioQuery = spec.judge !== 'comparison' && spec.gate.formula.statistic === 'failure-ratio';
+  const acceptedRatio = isRatioQuery ? findFailureLimit(spec.gate.formula, spec.gate) : spec.floor;
+  return Math.max(DEGRADATION_LIMITS.times * usualRatio, usualRatio + DEGRADATION_LIMITS.failed, acceptedRatio ?? 0);
+};
+
+/** Returns the share of slow requests above which a version is degraded, or null if this bound does not matter. */
+const computeSlownessLimit = (spec: PlannedLatency, bound: number | null, usualRatio: number): number | null => {
   // A latency query's threshold says how slow is too slow.
   if (spec.judge !== 'comparison') return null;
-  // A bound in an unknown unit counts as 0 ms, and so is ignored.
-  const boundMs = (bound ?? 0) * (getMsPerHistogramUnit(spec) ?? 0);
-  const isRelevantBound = spec.bound === null ? boundMs >= MIN_HARMFUL_LATENCY_MS : bound === spec.bound;
-  return isRelevantBound ? Math.max(times * usualRatio, usualRatio + slow) : null;
+  const msPerUnit = getMsPerHistogramUnit(spec);
+  const isKnownToHarm = bound !== null && msPerUnit !== null && bound * msPerUnit >= MIN_HARMFUL_LATENCY_MS;
+  const isRelevant = spec.bound === null ? isKnownToHarm : bound === spec.bound;
+  return isRelevant ? Math.max(DEGRADATION_LIMITS.times * usualRatio, usualRatio + DEGRADATION_LIMITS.slow) : null;
 };
 
 /**
@@ -78,8 +78,8 @@ const computeLimit = (spec: PlannedCounter, bound: number | null, usualRatio: nu
 const cutStableScrapes = (scrapes: readonly ScrapeReading[], index: number, at: Ms, periodMs: Ms): RequestCounts[] => {
   const newest = scrapes.filter(({ to }) => to > at - periodMs);
   const earlier = scrapes.filter(({ to }) => to <= at - periodMs && to > at - 2 * periodMs);
-  const countFailures = (own: readonly ScrapeReading[]): number => sumScrapedCounts(own, index).failures;
-  const pods = groupByPod([...earlier, ...newest]).toSorted((a, b) => countFailures(b) - countFailures(a));
+  const countFailedOrSlow = (own: readonly ScrapeReading[]): number => sumScrapedCounts(own, index).failures;
+  const pods = groupByPod([...earlier, ...newest]).toSorted((a, b) => countFailedOrSlow(b) - countFailedOrSlow(a));
   const cuts = [newest, earlier];
   if (pods.length > 1) cuts.push(pods.slice(1).flat());
   return cuts.map((cut) => sumScrapedCounts(cut, index));
@@ -100,7 +100,9 @@ const buildWindows = (
 ): ServiceWindows | null => {
   const usualRatio = findUsualRatio(rollout, spec, index);
   if (usualRatio === null) return null;
-  const limit = computeLimit(spec, metric.streams[index]?.latencyBound ?? null, usualRatio);
+  const bound = metric.streams[index]?.latencyBound ?? null;
+  const limit =
+    spec.kind === 'counted' ? computeErrorLimit(spec, usualRatio) : computeSlownessLimit(spec, bound, usualRatio);
   if (limit === null) return null;
 
   const [stable, canary] = [listUsableScrapes(rollout, metric, 'stable'), listUsableScrapes(rollout, metric, 'canary')];
@@ -282,7 +284,8 @@ export const askWholeService: Check = (rollout, spec, metric) => {
   const { degraded } = metric;
   if (degraded === undefined) return awaitReturnOfFailures(rollout, metric);
   // A metric that has not been polled since a recheck does not know its outcome yet.
-  if (degraded.at <= (rollout.analysis.rechecks?.at(-1)?.startedAt ?? -1)) return null;
+  const lastRecheck = rollout.analysis.rechecks?.at(-1);
+  if (lastRecheck !== undefined && degraded.at <= lastRecheck.startedAt) return null;
   if (degraded.canary === 'degraded') return judgeDegradedVersions(rollout, spec, metric, degraded);
   return isOnlyStableBroken(rollout, spec, metric)
     ? judgeBrokenStable(rollout, spec, degraded)
