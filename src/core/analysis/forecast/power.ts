@@ -110,11 +110,7 @@ const getScheduleOfRegression = (
   return { ...schedule, trickle: endlessTrickle, analysis: { ...analysis, minFailures: BROKEN_CANARY.failures } };
 };
 
-/**
- * Returns the time until the poll that rolls a regression back, or null if that takes over `totalMs`. A poll's data is
- * `lagMs` old. The score is a sum of exponentials and so convex in time. It crosses the threshold once, which allows
- * bisection.
- */
+/** Returns the time until the poll that rolls a regression back, or null after `totalMs`. Its data is `lagMs` old. */
 const estimateTimeToRollback = (
   profile: TrafficProfile,
   planned: ForecastSchedule,
@@ -123,18 +119,28 @@ const estimateTimeToRollback = (
   lagMs: Ms,
 ): Ms | null => {
   const schedule = getScheduleOfRegression(profile, planned, regression);
-  if (!wouldRollBack(profile, schedule, regression, totalMs)) return null;
+  const sufficientMs = findRollbackCrossing((ms) => wouldRollBack(profile, schedule, regression, ms), totalMs);
+  if (sufficientMs === null) return null;
+  const { pollIntervalMs, providerDelayMs = 0 } = schedule;
+  const pollCount = Math.ceil((sufficientMs + lagMs) / pollIntervalMs);
+  const rollbackMs = pollCount * pollIntervalMs + providerDelayMs;
+  return rollbackMs > totalMs ? null : rollbackMs;
+};
+
+/**
+ * Bisects for a time at which the counts come to suffice for a rollback, or returns null if they do not at `totalMs`.
+ * With constant rates and a constant share, the score is convex in time, and so crosses the threshold only once.
+ * Otherwise it may fall again. An earlier crossing can then be missed, which errs towards a later rollback or none.
+ */
+const findRollbackCrossing = (doCountsSuffice: (elapsedMs: Ms) => boolean, totalMs: Ms): Ms | null => {
+  if (!doCountsSuffice(totalMs)) return null;
   let [low, high] = [0, totalMs];
   while (high - low > RESOLUTION_MS) {
     const middle = (low + high) / 2;
-    if (wouldRollBack(profile, schedule, regression, middle)) high = middle;
+    if (doCountsSuffice(middle)) high = middle;
     else low = middle;
   }
-  const { pollIntervalMs, providerDelayMs = 0 } = schedule;
-  // The counts suffice at `high`. The first poll at least `lagMs` later has them, and a late provider adds its delay.
-  const pollCount = Math.ceil((high + lagMs) / pollIntervalMs);
-  const rollbackMs = pollCount * pollIntervalMs + providerDelayMs;
-  return rollbackMs > totalMs ? null : rollbackMs;
+  return high;
 };
 
 /** True if the real analysis would fail the metric on its expected counts, `elapsedMs` after the regression began. */
@@ -151,10 +157,16 @@ const wouldRollBack = (profile: TrafficProfile, schedule: ForecastSchedule, regr
 };
 
 /**
- * Returns the evidence that the expected counts give. The regression's failures are lowered by `zScore` standard
- * deviations. Their count k is binomial, with its variance multiplied by the dispersion: phi k (1 - `meanRatio`).
- * One observation per step is enough, because the rates are constant within a step.
+ * Returns the canary's failure ratio over its `requests` since the regression began, `zScore` standard deviations below
+ * the mean. The failure count k is binomial, with its variance multiplied by the dispersion: phi k (1 - `meanRatio`).
  */
+const computeRegressedRatio = (requests: readonly StepRequests[], meanRatio: number, zScore: number, phi: number) => {
+  const meanFailures = sumBy(requests, ({ canary }) => canary * meanRatio);
+  const relativeDeviation = meanFailures === 0 ? 0 : Math.sqrt((phi * (1 - meanRatio)) / meanFailures);
+  return meanRatio * Math.max(0, 1 - zScore * relativeDeviation);
+};
+
+/** Returns the evidence that the expected counts give. Rates are constant in a step, so each is one observation. */
 const simulateEvidence = (
   stepRequests: readonly StepRequests[],
   stableRatio: number,
@@ -162,9 +174,7 @@ const simulateEvidence = (
   settings: EvidenceSettings,
 ): Evidence => {
   const meanRatio = factor === 'all' ? 1 : Math.min(1, stableRatio * factor);
-  const meanFailures = sumBy(stepRequests.slice(firstStep), ({ canary }) => canary * meanRatio);
-  const relativeDeviation = meanFailures === 0 ? 0 : Math.sqrt((settings.dispersion * (1 - meanRatio)) / meanFailures);
-  const regressedRatio = meanRatio * Math.max(0, 1 - zScore * relativeDeviation);
+  const regressedRatio = computeRegressedRatio(stepRequests.slice(firstStep), meanRatio, zScore, settings.dispersion);
   let evidence = NO_EVIDENCE;
   for (const [step, { canary, stable }] of stepRequests.entries()) {
     const subject = { requests: canary, failures: canary * (step < firstStep ? stableRatio : regressedRatio) };

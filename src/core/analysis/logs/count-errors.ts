@@ -24,14 +24,18 @@ export interface LogPeriod {
 export const computeSinceSeconds = ({ durationMs, lastLineAt }: LogPeriod): number =>
   Math.max(1, Math.ceil(durationMs / 1_000)) + (lastLineAt === null ? 0 : 1);
 
-/** Returns the time that a complete read covers. A first read has no cursor, so it covers all the seconds requested. */
-const getFullReadMs = (period: LogPeriod): Ms =>
-  period.lastLineAt === null ? computeSinceSeconds(period) * 1_000 : period.durationMs;
+/** Returns the time that was read, as a share of the period. A cut response covers only the time of its new lines. */
+const computeCoverage = (period: LogPeriod, isCut: boolean, newLinesMs: Ms): number => {
+  // A first read has no cursor, so it covers all the seconds requested.
+  const fullReadMs = period.lastLineAt === null ? computeSinceSeconds(period) * 1_000 : period.durationMs;
+  const readMs = isCut ? Math.min(fullReadMs, newLinesMs) : fullReadMs;
+  // Both times are at least 1 ms, because each becomes a divisor.
+  return Math.max(1, readMs) / Math.max(1, period.durationMs);
+};
 
 /**
- * Counts the error events and the other lines since the last read, and returns the next cursor. `coverage` is the time
- * that was read as a share of the period, and only `errors` is scaled by it. 3 errors in half of the period give 6.
- *
+ * Counts the error events and the other lines since the last read, and returns the next cursor. Only `errors` is scaled
+ * to the whole period, so 3 errors at a `coverage` of 0.5 give 6.
  * Returns null if the response is not a log with timestamps, so that it is not mistaken for a log without errors.
  */
 export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts & { readonly cursor: Ms }) | null => {
@@ -43,13 +47,9 @@ export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts
   // Old lines are parsed too, so that the rest of a stack trace is not taken for a new event.
   const events = findErrorEvents(stampedLines).filter(({ at }) => at > cursor);
   const newestAt = newLines.length === 0 ? cursor : maxBy(newLines, ({ at }) => at);
-
-  // A response that was cut covers only the time between its first and last new line.
   const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
   const newLinesMs = newestAt - (newLines[0]?.at ?? newestAt);
-  const readMs = isCut ? Math.min(getFullReadMs(period), newLinesMs) : getFullReadMs(period);
-  // Both times are at least 1 ms, because each becomes a divisor.
-  const coverage = Math.max(1, readMs) / Math.max(1, period.durationMs);
+  const coverage = computeCoverage(period, isCut, newLinesMs);
   const errorLines = sumBy(events, (event) => event.lineCount);
   return {
     errors: events.length / coverage,

@@ -137,8 +137,10 @@ const isOutgoingCall = (fields: LogFields): boolean => {
 const DURATION_KEY_PATTERN =
   /^(?:http)?(?:req|res|request|response|event)?(?:duration|latency|elapsed|took|time|timetaken)(?:in)?(?<unit>ns|us|ms|s|millis|milliseconds|sec|secs|seconds|human)?$/;
 
+type Unit = keyof typeof SECONDS_PER_UNIT;
+
 /** Returns the unit of a number whose key does not name one, if the line is from a logger with a fixed unit. */
-const findKnownUnit = (fields: LogFields, key: string, value: string): keyof typeof SECONDS_PER_UNIT | null => {
+const findKnownUnit = (fields: LogFields, key: string, value: string): Unit | null => {
   const has = (...keys: readonly string[]): boolean => keys.every((other) => fields.has(other));
   const isWhole = /^\d+$/.test(value);
   switch (key) {
@@ -168,9 +170,13 @@ const findKnownUnit = (fields: LogFields, key: string, value: string): keyof typ
 
 const NGINX_KEYS = listKeys('body_bytes_sent http_user_agent remote_addr request_uri upstream_response_time');
 
-const toUnit = (word: string): keyof typeof SECONDS_PER_UNIT => {
-  if (word.startsWith('m')) return 'ms';
-  return word === 'ns' || word === 'us' ? word : 's';
+/** Returns the unit of a bare number, from the end of its key or else from its logger. Returns null if it has none. */
+const findUnitOfNumber = (fields: LogFields, key: string, value: string, unitInKey?: string): Unit | null => {
+  if (unitInKey === undefined) return findKnownUnit(fields, key, value);
+  // A field such as `time_ms` is usually a timestamp. Echo's `latency_human` has its unit in the value.
+  if (key === `time${unitInKey}` || unitInKey === 'human') return null;
+  if (unitInKey.startsWith('m')) return 'ms';
+  return unitInKey === 'ns' || unitInKey === 'us' ? unitInKey : 's';
 };
 
 const NUMBER_PATTERN = /^\d{1,15}(?:\.\d+)?(?:e-\d+)?$/;
@@ -184,12 +190,7 @@ const findDuration = (fields: LogFields): number | null => {
     if (match === null) continue;
     const seconds = parseDurationWithUnit(value);
     if (seconds !== null) return seconds;
-    const unitInKey = match.groups?.['unit'];
-    // A field such as `time_ms` is usually a timestamp.
-    const isTimestamp = key === `time${unitInKey}`;
-    // Echo's `latency_human` has its unit in the value, so a bare number there has none.
-    if (isTimestamp || unitInKey === 'human' || !NUMBER_PATTERN.test(value)) continue;
-    const unit = unitInKey === undefined ? findKnownUnit(fields, key, value) : toUnit(unitInKey);
+    const unit = NUMBER_PATTERN.test(value) ? findUnitOfNumber(fields, key, value, match.groups?.['unit']) : null;
     if (unit === null) continue;
     const duration = Number(value) * SECONDS_PER_UNIT[unit];
     if (duration <= MAX_DURATION_SECONDS) return duration;

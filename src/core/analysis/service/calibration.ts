@@ -2,7 +2,7 @@
 
 import type { RequestCounts, SickPod } from '../../../base/model/evidence.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
-import type { PlannedCounter, PlannedLatency, PlannedMetric } from '../../../base/model/planned-metric.ts';
+import type { PlannedCounter, PlannedMetric } from '../../../base/model/planned-metric.ts';
 import { isCountingResponses } from '../../../base/model/planned-metric.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { maxBy } from '../../../base/util/sums.ts';
@@ -45,12 +45,9 @@ interface CalibrationOptions {
 }
 
 /**
- * Estimates a metric's tolerance, burst size and latency bounds from stable's history, before the canary's first
- * request. A sick pod must not set the standard for the canary, so it is left out of these estimates. Its requests
- * still count as the service's traffic. With a short history, the burst size is learned during the rollout.
- *
- * `canaryPods` is the pod count of the first step. `current` is a sample of stable's counters, used if the history
- * yields no latency bound.
+ * Calibrates a metric on stable's history, before the canary's first request. A sick pod must not set the standard for
+ * the canary, so it counts only for the service's traffic and incidents. `canaryPods` is the pod count of the first
+ * step. `current` is a sample of stable's counters, used if the history yields no latency bound.
  */
 export const calibrateMetric = (
   metric: PlannedCounter,
@@ -59,38 +56,51 @@ export const calibrateMetric = (
   current: Sample | null = null,
   { isSticky = false, failingPod }: CalibrationOptions = {},
 ): Omit<Calibration, 'evidenceWeight'> => {
-  let sickPod = history === null ? null : findRecentlySickPod(metric, history);
-  // A pod that fails is no standard for latency either, because a failure is often faster than the real work.
-  if (metric.kind === 'latency') sickPod ??= failingPod ?? null;
-  const isHealthy = (pod: string | null): boolean => pod !== sickPod?.name;
-  const withoutSickPod = (sample: Sample | null) => sample && filterSeriesByPod(sample, isHealthy);
-  const keepHealthyIntervals = (intervals: readonly PodInterval[]) => intervals.filter(({ pod }) => isHealthy(pod));
-  const latencyBounds =
-    metric.kind === 'latency' ? selectLatencyBounds(metric, withoutSickPod(history), withoutSickPod(current)) : [];
-
+  const sickPod = findPodToLeaveOut(metric, history, failingPod);
+  const latencyBounds = selectLatencyBounds(metric, withoutPod(history, sickPod), withoutPod(current, sickPod));
   const streams = listStreams(metric, history, latencyBounds);
   // Any stream shows the request rate. A latency metric without a bound has none, so its plain requests are listed.
-  const firstStream = streams[0] ?? (history === null ? [] : listPodIntervals(history, null));
-  const summary = summariseHistory(firstStream, keepHealthyIntervals(firstStream));
+  const requestIntervals = streams[0] ?? (history === null ? [] : listPodIntervals(history, null));
+  const summary = summariseHistory(requestIntervals, sickPod);
   const isHistoryShort = summary === null || summary.durationMs < MIN_FULL_HISTORY_MS;
 
-  // One calibration serves all streams, so it takes the largest of their estimates.
-  const healthyStreams = streams.map(keepHealthyIntervals);
-  const estimates = healthyStreams.map((stream) => estimateDispersionAndTolerance(stream, canaryPods));
-  const dispersion = Math.max(1, ...estimates.map((estimate) => estimate.dispersion));
-  let calibration: Omit<Calibration, 'evidenceWeight'> = {
+  const healthyStreams = streams.map((stream) => listHealthyIntervals(stream, sickPod));
+  const { dispersion, tolerance } = selectLargestEstimates(healthyStreams, canaryPods);
+  // A metric that records the responses at each weight needs the earlier traffic, to see whether any go missing.
+  const traffic = isCountingResponses(metric) ? measureRecentRequestRate(requestIntervals) : null;
+  const recurringIncidentMs = maxBy(streams, measureRecurringIncidentMs);
+  return {
     dispersion: isSticky ? estimateDispersionForStickySessions(dispersion, healthyStreams, isHistoryShort) : dispersion,
-    tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
+    tolerance,
     latencyBounds,
     history: summary,
+    ...(traffic !== null && { traffic }),
+    ...(sickPod !== null && { sickPod }),
+    ...(recurringIncidentMs > 0 && { recurringIncidentMs }),
+    ...(isHistoryShort && { learnsDispersion: true }),
   };
-  // A metric that records the responses at each weight needs the earlier traffic, to see whether any go missing.
-  const traffic = isCountingResponses(metric) ? measureRecentRequestRate(firstStream) : null;
-  const recurringIncidentMs = maxBy(streams, measureRecurringIncidentMs);
-  if (traffic !== null) calibration = { ...calibration, traffic };
-  if (sickPod !== null) calibration = { ...calibration, sickPod };
-  if (recurringIncidentMs > 0) calibration = { ...calibration, recurringIncidentMs };
-  return isHistoryShort ? { ...calibration, learnsDispersion: true } : calibration;
+};
+
+/** Returns the pod that is sick in this metric. A failure is often fast, so for latency a failing pod counts too. */
+const findPodToLeaveOut = (metric: PlannedCounter, history: Sample | null, failingPod?: SickPod): SickPod | null => {
+  const sickPod = history === null ? null : findRecentlySickPod(metric, history);
+  if (sickPod !== null) return sickPod;
+  return metric.kind === 'latency' && failingPod !== undefined ? failingPod : null;
+};
+
+const withoutPod = (sample: Sample | null, sickPod: SickPod | null): Sample | null =>
+  sample && filterSeriesByPod(sample, (pod) => pod !== sickPod?.name);
+
+const listHealthyIntervals = (intervals: readonly PodInterval[], sickPod: SickPod | null): readonly PodInterval[] =>
+  intervals.filter(({ pod }) => pod !== sickPod?.name);
+
+/** One calibration serves all streams, so it takes the largest of their estimates. Without any, the defaults apply. */
+const selectLargestEstimates = (streams: readonly (readonly PodInterval[])[], canaryPods: number) => {
+  const estimates = streams.map((stream) => estimateDispersionAndTolerance(stream, canaryPods));
+  return {
+    dispersion: Math.max(1, ...estimates.map(({ dispersion }) => dispersion)),
+    tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
+  };
 };
 
 /** Lists the scrape intervals of each stream that has any. An error metric has one stream, which has no bound. */
@@ -116,7 +126,7 @@ const findRecentlySickPod = (metric: PlannedCounter, history: Sample): SickPod |
  * Estimates the dispersion factor (phi) for sticky sessions, where all failures of one client hit one version. In
  * stable's history, one client's failures were spread over the pods. Comparing pods would miss them, so the variation
  * over time is used too. With a short history phi is at least `MAX_ASSUMED_BURST_SIZE`, because the estimate that is
- * learned during the rollout also compares pods. The `streams` include a sick pod, whose failures can raise phi.
+ * learned during the rollout also compares pods.
  */
 const estimateDispersionForStickySessions = (
   dispersion: number,
@@ -126,11 +136,11 @@ const estimateDispersionForStickySessions = (
   Math.max(isHistoryShort ? MAX_ASSUMED_BURST_SIZE : 1, dispersion, ...streams.map(estimateDispersionOverTime));
 
 /** Returns the traffic of all pods and the failure ratio of the healthy ones, or null if there were no requests. */
-const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInterval[]): Calibration['history'] => {
+const summariseHistory = (all: readonly PodInterval[], sickPod: SickPod | null): Calibration['history'] => {
   const { requests } = sumRequestCounts(all);
   const durationMs = measureTimeSpan(all);
   if (requests === 0 || durationMs === 0) return null;
-  const failureRatio = computeFailureRatio(sumRequestCounts(healthy));
+  const failureRatio = computeFailureRatio(sumRequestCounts(listHealthyIntervals(all, sickPod)));
   const latestRequestsPerSecond = measureLatestRequestsPerSecond(all);
   return { durationMs, requestsPerSecond: (requests * 1_000) / durationMs, latestRequestsPerSecond, failureRatio };
 };
@@ -142,13 +152,14 @@ const summariseHistory = (all: readonly PodInterval[], healthy: readonly PodInte
  * in stable's history, or else the best in its `current` counters. If there is none, only the means are compared.
  */
 const selectLatencyBounds = (
-  { bound: userBound }: PlannedLatency,
+  spec: PlannedCounter,
   history: Sample | null,
   current: Sample | null,
 ): readonly number[] => {
+  if (spec.kind !== 'latency') return [];
   const historyCounts = countSlowRequestsByBound(history, countSlowRequestsInHistory);
   const currentCounts = countSlowRequestsByBound(current, countSlowRequestsSincePodStart);
-  if (userBound !== null) return selectBoundsWithUserBound(userBound, historyCounts, currentCounts);
+  if (spec.bound !== null) return selectBoundsWithUserBound(spec.bound, historyCounts, currentCounts);
   const historyBounds = selectInformativeLatencyBounds(historyCounts);
   return historyBounds.length > 0 ? historyBounds : selectBestAvailableBounds(currentCounts);
 };
@@ -191,10 +202,7 @@ const countSlowRequestsByBound = (
 const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): RequestCounts =>
   sumRequestCounts(listPodIntervals(sample, bound));
 
-/**
- * Counts the requests slower than `bound` since stable's pods started. A metrics source without history can provide
- * only these cumulative counters.
- */
+/** Counts the requests slower than `bound` since stable's pods started. A source without history has only these. */
 const countSlowRequestsSincePodStart = ({ buckets }: HistogramSample, bound: number): RequestCounts => {
   const countRequestsUpTo = (limit: number): number =>
     buckets.filter((bucket) => bucket.bound === limit).reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);

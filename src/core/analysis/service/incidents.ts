@@ -18,10 +18,7 @@ const MIN_RECURRING_INCIDENTS = 3;
  * removed as incidents however often they recur, as in a flapping outage.
  */
 const MIN_SEVERE_DIFFERENCE = 0.1;
-/**
- * An outlier in stable's history that is not severe counts as an incident only if its failures differ from the expected
- * number by more than this share.
- */
+/** An outlier that is not severe must differ from its expected failures by more than this share. */
 const MIN_RELATIVE_DIFFERENCE = 0.5;
 /**
  * To be an outlier, a period's failures must differ from the expected number by more than this many plus
@@ -93,15 +90,9 @@ const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>)
   const medianRate = rates[Math.floor((rates.length - 1) / 2)];
   if (medianRate === undefined) return [];
   const episodes: Episode[] = [];
-  for (const [index, { requests, failures }] of blocks) {
-    const expected = medianRate * requests;
-    const deviation = Math.abs(failures - expected);
-    const isSevere = deviation >= MIN_SEVERE_DIFFERENCE * requests;
-    const poissonStandardDeviation = Math.sqrt(expected);
-    const isBeyondChance = deviation > MIN_EXTRA_FAILURES + MIN_STANDARD_DEVIATIONS * poissonStandardDeviation;
-    const isLarge = isSevere || deviation > MIN_RELATIVE_DIFFERENCE * expected;
-    if (!isBeyondChance || !isLarge) continue;
-
+  for (const [index, counts] of blocks) {
+    const { isOutlier, deviation, isSevere } = compareWithMedian(counts, medianRate);
+    if (!isOutlier) continue;
     const previous = episodes.at(-1);
     if (previous?.lastIndex === index - 1) {
       previous.lastIndex = index;
@@ -110,4 +101,15 @@ const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>)
     } else episodes.push({ firstIndex: index, lastIndex: index, deviation, isSevere });
   }
   return episodes;
+};
+
+/** A block is an outlier if its failures differ from the median rate's, either way, both by much and beyond chance. */
+const compareWithMedian = ({ requests, failures }: RequestCounts, medianRate: number) => {
+  const expected = medianRate * requests;
+  const deviation = Math.abs(failures - expected);
+  const isSevere = deviation >= MIN_SEVERE_DIFFERENCE * requests;
+  const poissonStandardDeviation = Math.sqrt(expected);
+  const isBeyondChance = deviation > MIN_EXTRA_FAILURES + MIN_STANDARD_DEVIATIONS * poissonStandardDeviation;
+  const isLarge = isSevere || deviation > MIN_RELATIVE_DIFFERENCE * expected;
+  return { isOutlier: isBeyondChance && isLarge, deviation, isSevere };
 };

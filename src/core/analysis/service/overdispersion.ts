@@ -35,10 +35,7 @@ const BLOCK_MS: Ms = 5_000;
  * cap ensures that a canary that fails every request is still detected at the first poll.
  */
 export const MAX_ASSUMED_BURST_SIZE = 5;
-/**
- * If stable has no failures, more than this many failures per canary scrape count as an outage instead of a few
- * coinciding bursts.
- */
+/** If stable has no failures, more failures per canary scrape than this are an outage, and not coinciding bursts. */
 const OUTAGE_BURST_SIZE = 4 * MAX_ASSUMED_BURST_SIZE;
 /** Stable must have had this many bursts of failures before their estimated size is fully trusted. */
 const MIN_BURSTS_FOR_ESTIMATE = 4;
@@ -152,26 +149,38 @@ const countHistoryFailures = ({ history }: Calibration): number =>
   history === null ? 0 : (history.durationMs / 1_000) * history.requestsPerSecond * history.failureRatio;
 
 /**
- * Estimates the dispersion factor (phi) from the reference version, which is usually stable. Both its history and this
- * rollout are used. `confidence` is a heuristic weight from 0 to 1: the bursts seen, as a share of those needed. The
- * rollout's part of it is capped by how precise its estimate is. Twice the trusted standard error gives at most 1/4.
+ * Returns the sums of the short and of the long windows, including unfinished ones. The short windows compare pods, so
+ * they miss the failures of a window with only one. If those are most failures, the comparison over time stands in.
  */
-const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration: Calibration) => {
+const sumShortAndLongWindows = (groupings: Overdispersion['groupings']) => {
   // The order is that of `DISPERSION_VIEWS`. The list is empty until the reference's first counts.
   const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
     groupings.map(({ sums, currentWindow }) => addWindowToSums(sums, currentWindow));
-  // Pods cannot be compared if most failures fell into windows with only one pod. Only `byTime` has counted those.
-  const canComparePods = shortByPod.failures >= byTime.failures / 2;
-  const shortSums = canComparePods ? shortByPod : byTime;
-  const shortEstimate = toDispersionEstimate(shortSums);
-  const dispersion = Math.max(calibration.dispersion, selectDispersion(shortEstimate, toDispersionEstimate(longByPod)));
+  return { short: shortByPod.failures >= byTime.failures / 2 ? shortByPod : byTime, long: longByPod };
+};
 
-  const historyBursts = countHistoryFailures(calibration) / dispersion;
-  const rolloutBursts = shortSums.failures / dispersion;
+/**
+ * Returns how far the rollout's own estimate is trusted, where 1 is fully. This heuristic is the bursts seen as a share
+ * of those needed, capped by the estimate's precision. Twice the trusted standard error gives at most 1/4.
+ */
+const computeRolloutConfidence = (sums: DispersionSums, dispersion: number): number => {
+  const bursts = sums.failures / dispersion;
   // The inverse variance grows in proportion to the data. A standard error of 0 gives Infinity, which sets no cap.
-  const precisionCap = (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.standardError) ** 2;
-  const rolloutConfidence = Math.min(rolloutBursts / MIN_BURSTS_FOR_ESTIMATE, precisionCap);
-  return { dispersion, confidence: Math.min(1, historyBursts / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence) };
+  const precisionCap = (MAX_TRUSTED_STANDARD_ERROR / toDispersionEstimate(sums).standardError) ** 2;
+  return Math.min(bursts / MIN_BURSTS_FOR_ESTIMATE, precisionCap);
+};
+
+/**
+ * Returns the reference version's dispersion factor (phi): that of its history, which this rollout can only raise.
+ * `confidence` runs from 0 to 1, and adds up both sources. One burst in each gives at most 1/4 + 1/4.
+ */
+const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration: Calibration) => {
+  const { short, long } = sumShortAndLongWindows(groupings);
+  const rolloutDispersion = selectDispersion(toDispersionEstimate(short), toDispersionEstimate(long));
+  const dispersion = Math.max(calibration.dispersion, rolloutDispersion);
+  const historyBursts = countHistoryFailures(calibration) / dispersion;
+  const historyConfidence = historyBursts / MIN_BURSTS_FOR_ESTIMATE;
+  return { dispersion, confidence: Math.min(1, historyConfidence + computeRolloutConfidence(short, dispersion)) };
 };
 
 /**

@@ -8,20 +8,11 @@ import type { Ms } from '../../../base/util/units.ts';
 import { groupByPod, listPodIntervals, type PodInterval } from '../counting/intervals.ts';
 import { listRequestSeries, mapSampleSeries, withAppPodNames } from '../counting/new-series.ts';
 
-/**
- * Stable's requests are compared with its expected health probes over windows of this length. A window is long enough
- * that rounding the number of probes hardly matters.
- */
+/** Requests are compared with the expected probes over windows this long, in which rounding hardly matters. */
 const PROBE_WINDOW_MS: Ms = 120_000;
-/**
- * In at most this share of the time windows, an app that counts its health probes may have fewer requests than expected
- * probes. The allowance exists because the kubelet is sometimes late.
- */
+/** The kubelet is sometimes late, so this share of the windows may have fewer requests than expected probes. */
 const MAX_SHORT_WINDOW_SHARE = 0.01;
-/**
- * With this many user requests per scrape interval, it does no harm to subtract one request for the scrape itself, even
- * if the app does not count scrapes.
- */
+/** With this many user requests per scrape interval, subtracting a scrape that the app did not count does no harm. */
 const BUSY_REQUESTS_PER_SCRAPE = 10;
 /** More frequent scrapes are only subtracted if the history shows them, as a wrong guess would remove more users. */
 const MIN_ASSUMED_SCRAPE_INTERVAL_MS: Ms = 5_000;
@@ -115,10 +106,7 @@ export const doRequestsAlwaysCoverProbes = (
   return areRarelyShort(singleScrapes) && areRarelyShort(mergeIntervalsIntoWindows(intervals, PROBE_WINDOW_MS));
 };
 
-/**
- * Returns the pod template's probes that the app counts as requests. Without history, all of them are assumed to be
- * counted.
- */
+/** Returns the pod template's probes that the app counts as requests. Without history, all are assumed to count. */
 export const selectProbesCountedByApp = (
   history: Sample | null,
   signals: Signals,
@@ -137,8 +125,8 @@ export const selectProbesCountedByApp = (
 const BUSY_MULTIPLE_OF_PROBES = 3;
 
 /**
- * True if the app has probes but no route labels, and too many users for its history to show whether it counts the
- * probes. That takes quiet windows. An inferred probe is left out, because the history has already shown it.
+ * True if the app has probes but no route labels, and no history with enough quiet windows to show whether it counts
+ * the probes. An inferred probe is left out, because the history has already shown it.
  */
 export const areProbesHiddenByUsers = (history: Sample | null, signals: Signals): boolean => {
   const probes = withoutStartupProbes(signals.probes).filter(({ route, isInferred }) => route === null && !isInferred);
@@ -252,15 +240,18 @@ const subtractProbesFromSeries = <AnySeries extends Series>(
   return { ...series, points };
 };
 
+/** Numbers of probes and scrapes, by series id and then by the time of a point. */
+type ProbesBySeries = ReadonlyMap<string, ReadonlyMap<Ms, number>>;
+
 /**
- * Estimates the probes and scrapes in `requestSeries`, by series id and then by time. A pod has several series, such as
- * one for each status. All its probes are put on the busiest one, which is taken to hold its successes.
+ * Estimates the probes and scrapes in `requestSeries`. A pod has several series, such as one for each status. All its
+ * probes are put on the busiest one, which is taken to hold its successes.
  */
 const estimateProbesBySeries = (
   requestSeries: readonly Series[],
   probes: readonly CountedProbe[],
   requestsPerScrape: number,
-): ReadonlyMap<string, ReadonlyMap<Ms, number>> => {
+): ProbesBySeries => {
   const probesBySeries = new Map<string, ReadonlyMap<Ms, number>>();
   for (const podSeries of groupByPod(requestSeries)) {
     const [busiest] = podSeries.sort((a, b) => getTotalIncrease(b) - getTotalIncrease(a));
@@ -279,7 +270,11 @@ const subtractProbesOfRoute = (sample: Sample, signals: Signals, route: string |
   if (probes.length === 0 && requestsPerScrape === 0) return sample;
 
   const routeSeries = listRequestSeries(sample).filter((series) => isOnRoute(series, signals, route));
-  const probesBySeries = estimateProbesBySeries(routeSeries, probes, requestsPerScrape);
+  return subtractProbesFromSample(sample, estimateProbesBySeries(routeSeries, probes, requestsPerScrape));
+};
+
+/** Subtracts the probes of each series id from every series with that id that counts them. */
+const subtractProbesFromSample = (sample: Sample, probesBySeries: ProbesBySeries): Sample => {
   const subtract = <AnySeries extends Series>(series: AnySeries): AnySeries => {
     const probesByTime = probesBySeries.get(series.id);
     return probesByTime === undefined ? series : subtractProbesFromSeries(series, probesByTime);

@@ -4,10 +4,7 @@
 
 import type { Evidence, EvidenceStart, RequestCounts, RiskDifference } from '../../../base/model/evidence.ts';
 
-/**
- * To count as an obvious failure, the canary's error rate must exceed stable's by 10 percentage points. Smaller
- * differences are left to the evidence score.
- */
+/** An obvious failure exceeds stable's error rate by this much. Smaller differences are left to the evidence score. */
 export const MIN_ERROR_RATE_DIFFERENCE = 0.1;
 /**
  * An obvious failure needs n × d² to reach this value. Here n is the effective sample size, and d is the difference
@@ -17,7 +14,7 @@ export const MIN_ERROR_RATE_DIFFERENCE = 0.1;
  */
 const MIN_HOEFFDING_STATISTIC = 5;
 
-/** In a `RiskDifference`, `weight` is the effective sample size, and `sum / weight` the difference in error rate. */
+/** `weight` is the effective sample size, and `sum / weight` is the subject's error rate minus the reference's. */
 export const NO_DIFFERENCE: RiskDifference = { weight: 0, sum: 0 };
 
 export const addRiskDifference = ({ weight, sum }: RiskDifference, before: RiskDifference): RiskDifference => ({

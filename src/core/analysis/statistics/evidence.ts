@@ -112,22 +112,28 @@ export const updateEvidence = (
     referenceCounts: addRequestCounts(start.referenceCounts, reference),
     riskDifference: addRiskDifference(added.riskDifference, start.riskDifference),
   }));
-  // The tests against a user's limit are stored in one list, with one block of log ratios for each start. Every
-  // start gets the same new block, and the list grows by one block when a test starts.
-  const updateLimitTests = (logs: readonly number[], limit: number | null): readonly number[] => {
-    if (limit === null) return [];
-    const block = computeOneSampleLogRatios(subject, limit, settings.dispersion);
-    const blocks = starts.flatMap(() => block);
-    return addLogRatios(logs, blocks);
-  };
   return {
     starts,
-    ceilingLogRatios: updateLimitTests(evidence.ceilingLogRatios, settings.ceiling),
-    floorLogRatios: updateLimitTests(evidence.floorLogRatios, settings.floor),
+    ceilingLogRatios: addToLimitTests(evidence.ceilingLogRatios, starts, subject, settings.ceiling, settings),
+    floorLogRatios: addToLimitTests(evidence.floorLogRatios, starts, subject, settings.floor, settings),
     upperBoundLogRatios: addLogRatios(evidence.upperBoundLogRatios, added.upperBoundLogRatios),
     subject: addRequestCounts(evidence.subject, subject),
     reference: addRequestCounts(evidence.reference, reference),
   };
+};
+
+/** Adds counts to the tests against a user's limit, if one is set. `logs` has a block of log ratios for each start. */
+const addToLimitTests = (
+  logs: readonly number[],
+  starts: Evidence['starts'],
+  subject: RequestCounts,
+  limit: number | null,
+  { dispersion }: EvidenceSettings,
+): readonly number[] => {
+  if (limit === null) return [];
+  const block = computeOneSampleLogRatios(subject, limit, dispersion);
+  const blocks = starts.flatMap(() => block);
+  return addLogRatios(logs, blocks);
 };
 
 /** Adds an empty test that starts at `step`, unless it exists. Tests beyond `stepCount` would have no weight. */
@@ -157,6 +163,7 @@ const compareWithUpperLimit = (
   riskDifference: compareErrorRateWithLimit(subject, computeFailureRatioUpperLimit(earlierReference, 1)),
 });
 
+/** Adds two lists item by item. `logs` may be shorter, because a test that has just started has no sums yet. */
 const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): readonly number[] =>
   logRatios.map((logRatio, index) => (logs[index] ?? 0) + logRatio);
 
@@ -195,10 +202,7 @@ const scoreFailureSplit = (subject: RequestCounts, reference: RequestCounts, rat
   return subject.failures * Math.log(ratio) - (subject.failures + reference.failures) * Math.log1p((ratio - 1) * share);
 };
 
-/**
- * A smaller limit on the failure ratio is raised to this value, because with a limit of 0 a single failure would be
- * infinite evidence.
- */
+/** A smaller limit is raised to this value, because with a limit of 0 a single failure would be infinite evidence. */
 const MIN_FAILURE_RATIO_LIMIT = 1e-9;
 
 /**

@@ -59,12 +59,18 @@ const recordMissingValue = (
   return { ...withoutData, lastValues: { canary: null, stable: null }, verdict: buildVerdict('pending', reason) };
 };
 
+interface Measurement {
+  readonly value: number;
+  /** The other version's value, or null if it has none or no traffic. */
+  readonly referenceValue: number | null;
+  readonly isRangeShortened: boolean;
+}
+
 /** Checks a value against its thresholds, allowing for a version with less traffic, time or pods than they assume. */
 const checkScaledThresholds = (
   rollout: Rollout,
   spec: PlannedQuery,
-  { value, referenceValue }: { readonly value: number; readonly referenceValue: number | null },
-  isRangeShortened: boolean,
+  { value, referenceValue, isRangeShortened }: Measurement,
   now: Ms,
 ): ThresholdResult => {
   const isMinExcused = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now);
@@ -84,8 +90,7 @@ const assignSharedValue = (scope: QueryScope, value: number): MetricState['lastV
 
 /**
  * Checks one poll's value against the thresholds, and returns the metric with its new verdict. A failure reads like
- * "canary value 0.9 exceeds the threshold of 0.5". The poll counts as missing data instead if it has no value, if the
- * canary lacks the reference that it needs, or if the old version's data may have caused the updated stable's breach.
+ * "canary value 0.9 exceeds the threshold of 0.5". A poll without a value or a conclusive result is missing data.
  */
 export const recordQueryMeasurement = (
   rollout: Rollout,
@@ -96,12 +101,11 @@ export const recordQueryMeasurement = (
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
   const other = getOtherVersion(subject);
-  const hasOtherTraffic = hasNonZeroWeight(rollout, other);
   const reference = preferShortenedRangeSample(getSample(other));
-  const referenceValue = reference?.kind === 'value' && hasOtherTraffic ? reference.value : null;
+  const referenceValue = reference?.kind === 'value' && hasNonZeroWeight(rollout, other) ? reference.value : null;
   const fullRangeSample = getSample(subject);
   const failsOverFullRange = (value: number): boolean =>
-    checkScaledThresholds(rollout, spec, { value, referenceValue }, false, now).kind === 'failed';
+    checkScaledThresholds(rollout, spec, { value, referenceValue, isRangeShortened: false }, now).kind === 'failed';
   const sample = selectSampleToAnalyse(spec, fullRangeSample, failsOverFullRange);
   if (sample?.kind !== 'value') {
     const reason = describeUnusableSample(sample, subject) ?? `no value for ${subject}`;
@@ -114,21 +118,30 @@ export const recordQueryMeasurement = (
     scope === 'per-version'
       ? { ...metric.lastValues, [subject]: value, [other]: referenceValue }
       : assignSharedValue(scope, value);
-  const recordNoData = (reason: string) => markMetricWithoutData(rollout, { ...metric, lastValues }, reason, now);
-
-  const isRangeShortened = sample !== fullRangeSample;
-  const result = checkScaledThresholds(rollout, spec, { value, referenceValue }, isRangeShortened, now);
-  // `unknown` means that the absolute thresholds are met, but there is no usable reference. That is a pass for the
-  // updated stable, and for a canary with all traffic.
-  if (result.kind === 'unknown' && subject === 'canary' && hasOtherTraffic)
-    return recordNoData(describeMissingReference(spec, referenceValue));
-  if (result.kind !== 'failed') return countMeasurement(metric, spec, lastValues, null, now);
-
-  const mayIncludeOldVersion = subject === 'stable' && !isRangeShortened;
-  const excuse = mayIncludeOldVersion ? explainBreachCausedByOldVersion(rollout, spec, now) : null;
-  if (excuse !== null) return recordNoData(excuse);
-  const failure = `${scope === 'per-version' ? subject : 'the'} value ${result.why}`;
+  const measurement = { value, referenceValue, isRangeShortened: sample !== fullRangeSample };
+  const result = checkScaledThresholds(rollout, spec, measurement, now);
+  const noDataReason = explainInconclusiveResult(rollout, spec, measurement, result, now);
+  if (noDataReason !== null) return markMetricWithoutData(rollout, { ...metric, lastValues }, noDataReason, now);
+  const failure = result.kind === 'failed' ? `${scope === 'per-version' ? subject : 'the'} value ${result.why}` : null;
   return countMeasurement(metric, spec, lastValues, failure, now);
+};
+
+/**
+ * Explains why a result is neither a pass nor a failure, or returns null. The canary needs a usable reference while
+ * stable has traffic, and in any other case an `unknown` result passes on its absolute thresholds. The updated stable's
+ * breach may come from the old version's data, unless that was cut off its range.
+ */
+const explainInconclusiveResult = (
+  rollout: Rollout,
+  spec: PlannedQuery,
+  { referenceValue, isRangeShortened }: Measurement,
+  { kind }: ThresholdResult,
+  now: Ms,
+): string | null => {
+  if (getVersionUnderTest(rollout) === 'stable')
+    return kind === 'failed' && !isRangeShortened ? explainBreachCausedByOldVersion(rollout, spec, now) : null;
+  const lacksReference = kind === 'unknown' && hasNonZeroWeight(rollout, 'stable');
+  return lacksReference ? describeMissingReference(spec, referenceValue) : null;
 };
 
 const describeMissingReference = ({ maxDecrease }: PlannedQuery, referenceValue: number | null): string => {

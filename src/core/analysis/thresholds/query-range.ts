@@ -39,12 +39,21 @@ const listFixedRanges = (spec: PlannedQuery): readonly RangeSelector[] =>
 const findEarliestQueryRangeStart = (rollout: Rollout, spec: PlannedQuery, version: VersionRole): Ms | null => {
   // `rate(x[1m]) - rate(x[30m])` would be constant if both ranges were cut to the same length.
   if (comparesDifferentRanges(parseMetricPromql(spec))) return null;
-  // A relative total must cover only the current weight, which starts when the action has verified it. Until then,
-  // `verifiedAt` is null. Under Flagger or Argo Rollouts, a total is treated like any other query.
-  const isWeightSetByAction = rollout.plan.controller === undefined;
-  if (isRelativeTotal(spec) && isWeightSetByAction) return rollout.stage.verifiedAt;
+  if (isCutToCurrentWeight(rollout, spec)) {
+    const { verifiedAt } = rollout.stage;
+    // No value is analysed until the weight is verified (`getMetricDueTime`), so an uncut range does no harm.
+    if (verifiedAt === null) return null;
+    return verifiedAt;
+  }
   return version === 'canary' ? getCanaryDataStart(rollout) : findStableDataStart(rollout, spec);
 };
+
+/**
+ * True for a relative total, unless Flagger or Argo Rollouts sets the weights. Queries then do not wait for data of a
+ * new weight, so a cut range could be empty. The longer one includes lower weights, and the canary's total reads low.
+ */
+const isCutToCurrentWeight = ({ plan }: Rollout, spec: PlannedQuery): boolean =>
+  isRelativeTotal(spec) && plan.controller === undefined;
 
 /** Returns when the canary's own data begins. Earlier series belong to a control or to another release. */
 const getCanaryDataStart = ({ analysis, record }: Rollout): Ms => findLastControlEnd(analysis) ?? record.startedAt;
@@ -105,13 +114,8 @@ export const meetsProratedMinimum = (
   const expression = parseMetricPromql(spec);
   const ranges = listCanaryOrStableRangeSelectors(expression);
   if (ranges.length === 0 || !isProportionalToEventCount(expression)) return false;
-  if (getVersionUnderTest(rollout) === 'stable')
-    return value >= prorateMinimumForUpdatedStable(rollout, spec.min, ranges, isShortened, now);
-  // The canary's `min` applies at its own weight. It is lowered only for `rate`, which reads too low on a young pod.
-  if (ranges.some(({ functionName }) => functionName !== 'rate')) return false;
-  return (
-    value >= spec.min * computeQueryRangeShareWithCanaryData(rollout, getShortestRangeMs(ranges), isShortened, now)
-  );
+  const prorate = getVersionUnderTest(rollout) === 'stable' ? prorateMinimumForUpdatedStable : prorateMinimumForCanary;
+  return value >= prorate(rollout, spec.min, ranges, isShortened, now);
 };
 
 /** Of several ranges, the shortest fills first, so it lowers `min` the least. */
@@ -141,21 +145,25 @@ const computeElapsedShareOfQueryRange = (elapsed: Ms, range: Ms): number =>
   range === 0 ? 1 : Math.min(1, elapsed / range);
 
 /**
- * Returns the share of a query's range for which the canary has data. PromQL's `rate` reads too low by this factor. It
- * divides by the whole range, but has no data before a new pod's first scrape or after its latest.
+ * Multiplies `min` by the share of the range for which the canary has data. PromQL's `rate` reads too low by this
+ * factor. It divides by the whole range, but has no data before a new pod's first scrape or after its latest. Any other
+ * function must reach the whole `min`, which applies at the canary's own weight.
  */
-const computeQueryRangeShareWithCanaryData = (
+const prorateMinimumForCanary = (
   rollout: Rollout,
-  writtenRangeMs: Ms,
+  min: number,
+  ranges: readonly RangeSelector[],
   isShortened: boolean,
   now: Ms,
 ): number => {
+  if (ranges.some(({ functionName }) => functionName !== 'rate')) return min;
   const startedAt = getCanaryDataStart(rollout);
+  const writtenRangeMs = getShortestRangeMs(ranges);
   const rangeMs = isShortened ? Math.min(writtenRangeMs, now - startedAt) : writtenRangeMs;
   const trafficMs = now - Math.max(rollout.traffic.firstTrafficAt ?? startedAt, startedAt);
   // Up to a scrape interval is missing at each end. At least half of the time counts, so that `min` never drops to 0.
   const scrapeMs = rollout.plan.timings.minWindowMs / SCRAPES_PER_FULL_WINDOW;
-  return computeElapsedShareOfQueryRange(Math.max(trafficMs / 2, trafficMs - 2 * scrapeMs), rangeMs);
+  return min * computeElapsedShareOfQueryRange(Math.max(trafficMs / 2, trafficMs - 2 * scrapeMs), rangeMs);
 };
 
 /** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */

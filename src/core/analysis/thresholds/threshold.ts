@@ -75,12 +75,16 @@ export const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): bo
 
 type FailureCounts = Pick<MetricState, 'failedInStep' | 'failedInRollout'>;
 
+/** True if the step has more failures than `failure-limit` tolerates. `failed-checks` replaces that limit if set. */
+const isStepOverFailureLimit = (gate: QueryGate, { failedInStep }: FailureCounts): boolean =>
+  gate.failedChecks === null && failedInStep > gate.failureLimit;
+
 /**
- * True if the rollout's failures have reached `failed-checks`, or, without that key, if the step's failures exceed
- * `failure-limit`. Unlike in Flagger, that rolls back at once, and missing data is not a failed check.
+ * True if the step is over its `failure-limit`, or the whole rollout's failures have reached `failed-checks`. Unlike in
+ * Flagger, that rolls back at once, and missing data is not a failed check.
  */
 export const hasTooManyFailedMeasurements = (gate: QueryGate, counts: FailureCounts): boolean =>
-  gate.failedChecks === null ? counts.failedInStep > gate.failureLimit : counts.failedInRollout >= gate.failedChecks;
+  isStepOverFailureLimit(gate, counts) || (gate.failedChecks !== null && counts.failedInRollout >= gate.failedChecks);
 
 /** Returns a clause to append, such as " (failed check 2 of 5)" or " (1 failed measurement, 2 tolerated)", or ''. */
 export const formatFailedMeasurements = (gate: QueryGate, { failedInStep, failedInRollout }: FailureCounts): string => {
@@ -100,13 +104,13 @@ export const analyseThresholdMetric = (
   failure: string | null,
 ): MetricVerdict => {
   const countText = formatFailedMeasurements(gate, counts);
-  const isOverLimit = hasTooManyFailedMeasurements(gate, counts);
-  // A tolerated failure holds the weight, because a step may have time for only one measurement.
-  if (failure !== null) return buildVerdict(isOverLimit ? 'failed' : 'held', `${failure}${countText}`);
-  // `failure-limit` is a limit on the step, which stays failed even if the value recovers. The count for
-  // `failed-checks` includes earlier steps, and gives `failed` only together with a failed measurement.
-  const hasStepFailed = isOverLimit && gate.failedChecks === null;
-  if (hasStepFailed) return buildVerdict('failed', `the value was outside its thresholds earlier${countText}`);
+  if (failure !== null) {
+    // A tolerated failure holds the weight, because a step may have time for only one measurement.
+    return buildVerdict(hasTooManyFailedMeasurements(gate, counts) ? 'failed' : 'held', `${failure}${countText}`);
+  }
+  // A failed step stays failed if the value recovers. `failed-checks` counts other steps too, so it cannot show that.
+  if (isStepOverFailureLimit(gate, counts))
+    return buildVerdict('failed', `the value was outside its thresholds earlier${countText}`);
   return buildVerdict('pass', `within its thresholds${countText}`);
 };
 

@@ -65,14 +65,10 @@ export const classifyTotal = (expression: Expression | null): TotalKind | null =
   return isRate && isFunctionCall(operand, 'avg', 'max', 'min') ? 'rate-per-pod' : null;
 };
 
-/** Both versions' totals at one weight. `share` is the canary's share of the traffic, from 0 to 1. */
-interface Totals {
-  readonly share: number;
-  readonly canary: number;
-  readonly stable: number;
-  readonly canaryPods: number;
-  readonly stablePods: number;
-}
+/** The split of traffic and pods at one weight. `share` is the canary's share of the traffic, from 0 to 1. */
+type Split = { readonly share: number; readonly canaryPods: number; readonly stablePods: number };
+/** Both versions' totals at one weight. */
+type Totals = Split & { readonly canary: number; readonly stable: number };
 
 const toTotals = (kind: TotalKind, values: Totals): Totals =>
   kind === 'total'
@@ -135,7 +131,7 @@ const ESTIMATE_MARGIN = 1.5;
  * Returns an equal canary's total as a multiple of stable's. The part from requests follows the traffic, and the rest
  * the pods. With 20% of the traffic and 1 pod beside 2, that is 0.25 for `fromRequests` 1, and 0.5 for 0.
  */
-const computeEqualScale = ({ share, canaryPods, stablePods }: Totals, fromRequests: number): number =>
+const computeEqualScale = ({ share, canaryPods, stablePods }: Split, fromRequests: number): number =>
   (fromRequests * share) / (1 - share) + ((1 - fromRequests) * canaryPods) / stablePods;
 
 const hasCounterRate = (expression: Expression | null): boolean =>
@@ -187,17 +183,17 @@ export const computeReferenceScale = (
   if (kind === null || share === 0 || share === 1) return [1, 1];
   const canaryPods = atLeastOnePod(rollout.observation?.canary?.ready);
   const stablePods = atLeastOnePod(rollout.observation?.stable?.ready);
-  const totals = toTotals(kind, { share, canary: value, stable: referenceValue, canaryPods, stablePods });
+  const split = { share, canaryPods, stablePods };
   // The scales are computed for totals, and must be converted back if the query gives the rate of one pod.
   const conversion = kind === 'total' ? 1 : stablePods / canaryPods;
-  const byPods = conversion * computeEqualScale(totals, 0);
-  const byTraffic = conversion * computeEqualScale(totals, 1);
+  const byPods = conversion * computeEqualScale(split, 0);
+  const byTraffic = conversion * computeEqualScale(split, 1);
   const lowest = Math.min(byPods, byTraffic);
-  // The updated stable is compared with the canary, so the scales are inverted. They need only the share and the pods,
-  // and not the values in `totals`, which are the wrong way round in this case.
+  // The updated stable is compared with the canary, so the scales are inverted.
   if (getVersionUnderTest(rollout) === 'stable') return [1 / Math.max(byPods, byTraffic), 1 / lowest];
   const [first] = listStepTotals(rollout, name, kind);
-  return [lowest, conversion * computeHighestScale(first, totals, hasCounterRate(expression))];
+  const current = toTotals(kind, { ...split, canary: value, stable: referenceValue });
+  return [lowest, conversion * computeHighestScale(first, current, hasCounterRate(expression))];
 };
 
 /**

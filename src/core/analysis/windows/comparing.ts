@@ -124,19 +124,11 @@ export const compareCanaryAndStableScrapes = (
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
 
-  // Probes that may have been users are added back, so that a wrong assumption cannot fail a version.
-  const mayProbesBeUsers = spec.signals?.areProbesAssumed && mayUsersHaveBeenSubtracted(rollout, spec.name);
-  const withPossibleUsers = (reading: ScrapeReading): ScrapeReading =>
-    mayProbesBeUsers ? withAssumedProbesAsUsers(reading, spec.kind) : reading;
-
-  // A sick pod of stable is no standard for the canary. Once stable itself is under test, no pod is left out.
   const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
-  const sickPodName = subject === 'canary' ? withSickPod.sickPod?.name : undefined;
   const toReference = (scrapes: readonly ScrapeReading[]): readonly ScrapeReading[] =>
-    scrapes.filter(({ pod }) => pod !== sickPodName).map(withPossibleUsers);
+    withPossibleUsers(rollout, spec, withoutSickPod(scrapes, withSickPod, other));
   const referenceReadings = toReference(readings[other]);
-
-  const subjectScrapes = scraped[subject].readings.map(withPossibleUsers);
+  const subjectScrapes = withPossibleUsers(rollout, spec, scraped[subject].readings);
   const { updated, newReadings } = recordSubjectScrapes(rollout, spec, withSickPod, subjectScrapes, referenceReadings);
   const unpairedReadings = [...before.openReadings, ...newReadings];
 
@@ -157,6 +149,16 @@ export const compareCanaryAndStableScrapes = (
   });
   return addAlignedScrapesToEvidence(rollout, spec, updated, aligned, readings);
 };
+
+/** Adds back the probes that may have been users, so that a wrong assumption cannot fail a version. */
+const withPossibleUsers = (rollout: Rollout, spec: PlannedCounter, scrapes: readonly ScrapeReading[]) => {
+  const mayProbesBeUsers = spec.signals?.areProbesAssumed && mayUsersHaveBeenSubtracted(rollout, spec.name);
+  return mayProbesBeUsers ? scrapes.map((scrape) => withAssumedProbesAsUsers(scrape, spec.kind)) : scrapes;
+};
+
+/** A sick pod of stable is no standard for the canary. If the canary is the reference, all of its pods count. */
+const withoutSickPod = (scrapes: readonly ScrapeReading[], { sickPod }: MetricState, reference: VersionRole) =>
+  reference === 'stable' && sickPod !== undefined ? scrapes.filter(({ pod }) => pod !== sickPod.name) : scrapes;
 
 /**
  * Adds the subject's new scrapes to its pods' ages and history. Also returns them as they count for the evidence: with
@@ -243,16 +245,17 @@ const addScrapePairsToEvidence = (
   const subject = getVersionUnderTest(rollout);
   const streams = addPairsToStreams(rollout, spec, metric, pairs);
   if (isOnlyCounting(rollout)) return { ...metric, streams };
-  if (spec.kind === 'latency') {
-    const referenceHistory = metric.counts?.[getOtherVersion(subject)] ?? {};
-    const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, referenceHistory);
-    // `settledCounts` shows how slow the pods will stay, so it starts again as long as they are getting faster.
-    const isImproving = measureNewPods(metric)?.trend === 'improving';
-    return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
-  }
+  if (spec.kind === 'latency') return { ...metric, streams, latencyProfiles: addLatencyPairs(metric, pairs, subject) };
   // Responses by route are recorded for a metric's signals, and only while the canary is under test.
   if (spec.signals === undefined || subject === 'stable') return { ...metric, streams };
   return { ...metric, streams, responsesByStep: addStepResponses(rollout, metric, pairs) };
+};
+
+/** Updates the profiles. `settledCounts` shows how slow the pods will stay, so it is emptied while they improve. */
+const addLatencyPairs = (metric: MetricState, pairs: readonly ReadingPair[], subject: VersionRole) => {
+  const referenceHistory = metric.counts?.[getOtherVersion(subject)] ?? {};
+  const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, referenceHistory);
+  return measureNewPods(metric)?.trend === 'improving' ? { ...profiles, settledCounts: {} } : profiles;
 };
 
 /** Adds each pair to the pending counts of every stream, and from there to its evidence unless it is only counted. */

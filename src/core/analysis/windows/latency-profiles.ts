@@ -191,9 +191,7 @@ export const updateLatencyProfiles = (
 const sumLatency = (counts: RouteCounts, route: string): number =>
   counts[toCountKey(LATENCY_SUM_KEY, route)] ?? estimateLatencyMoments(counts, route).sum;
 
-/**
- * Returns a route's mean in the first of `sources` that has enough requests. Returns null if none has, or if it is 0.
- */
+/** Returns a route's mean in the first of `sources` with enough requests, or null if there is none or it is 0. */
 const findMeanLatency = (sources: readonly RouteCounts[], route: string): number | null => {
   const counts = findCountsWithRoute(sources, route);
   if (counts === undefined) return null;
@@ -246,13 +244,7 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
     const requests = getRouteCount(profile, REQUESTS_KEY, route);
     // Counts can be fractional. Every scrape gets the same stake, so one with less than a request is skipped.
     if (requests < 1) continue;
-    const concurrentMean = getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests;
-    // If the release renamed its routes, the profile has merged them into the one without a name.
-    const earlier = route === MERGED_ROUTE ? mergeRoutes([history]) : history;
-    // A route without history gets a mean of 0, so the concurrent one applies.
-    const historyMean = sumLatency(earlier, route) / Math.max(1, getRouteCount(earlier, REQUESTS_KEY, route));
-    // The higher estimate applies, so that a few fast requests of stable do not set the standard.
-    const allowedMean = MEAN_TEST.tolerance * Math.max(concurrentMean, historyMean);
+    const allowedMean = MEAN_TEST.tolerance * estimateReferenceMean(profile, history, route);
     const isReferenceLatencyKnown = allowedMean > 0;
     if (!isReferenceLatencyKnown) continue;
     const ratio = getRouteCount(profile, LATENCY_SUM_KEY, route) / requests / allowedMean;
@@ -260,6 +252,18 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
     logOdds[toCountKey(MEAN_LOG_ODDS_KEY, route)] = Math.log(factor);
   }
   return logOdds;
+};
+
+/**
+ * Returns the other version's mean latency on a route, or 0 if it is unknown. It is the higher of the concurrent mean
+ * and that of its `history`, so that a few fast requests do not set the standard.
+ */
+const estimateReferenceMean = (profile: RouteCounts, history: RouteCounts, route: string): number => {
+  const concurrentSum = getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route);
+  // If the release renamed its routes, the profile has merged them into the one without a name.
+  const earlier = route === MERGED_ROUTE ? mergeRoutes([history]) : history;
+  const historyMean = sumLatency(earlier, route) / Math.max(1, getRouteCount(earlier, REQUESTS_KEY, route));
+  return Math.max(concurrentSum / getRouteCount(profile, REQUESTS_KEY, route), historyMean);
 };
 
 /** Keeps the evidence score finite. */

@@ -17,7 +17,7 @@ export const MAX_WARM_UP_WAIT_MS: Ms = 120_000;
 const TREND = { ms: 40_000, requests: 100, factor: 0.88 } as const;
 /** Halves end at scrapes, so they are uneven. A pod may have at most this many times the requests of either half. */
 const MAX_WHOLE_TO_HALF_RATIO = 5;
-/** Half a standard error of `logMargin` is this over the root of the requests, if latency varies by 2/3 of its mean. */
+/** For n requests whose latency varies by 2/3 of its mean, half a standard error of `sumLogMargins` is this × √n. */
 const MIN_FLAT_MARGIN = 2 / 3;
 /** A pod counts as deleted if its last requests were this long before those of another pod. */
 const MAX_POD_SILENCE_MS: Ms = 120_000;
@@ -112,8 +112,20 @@ const measurePodTrend = (periods: readonly PodPeriod[]): PodTrend => {
 const sumLogMargins = (trends: readonly PodTrend[]): number =>
   sumBy(trends, ({ weight, logMargin }) => weight * (logMargin ?? 0));
 
+const sumWeights = (trends: readonly PodTrend[]): number => sumBy(trends, ({ weight }) => weight);
 const computeMeanFactor = (trends: readonly PodTrend[]): number =>
-  sumBy(trends, ({ weight, factor }) => weight * factor) / sumBy(trends, ({ weight }) => weight);
+  sumBy(trends, ({ weight, factor }) => weight * factor) / sumWeights(trends);
+
+/**
+ * Warm-ups tend to be larger than lasting slowdowns, so slower pods need more proof, which errs towards waiting. Up to
+ * twice stable's latency they need 100 requests, and at three times 225.
+ */
+const hasRequestsForFlatTrend = (trends: readonly PodTrend[]): boolean =>
+  sumWeights(trends) >= TREND.requests * Math.max(1, (computeMeanFactor(trends) / 2) ** 2);
+
+/** True if the mean margin is at least half a standard error. Pods with a smaller one may well be getting faster. */
+const isClearlyNotImproving = (trends: readonly PodTrend[]): boolean =>
+  sumLogMargins(trends) >= MIN_FLAT_MARGIN * Math.sqrt(sumWeights(trends));
 
 /** True if the pods with a `measured` trend, which is not improving, show that the new pods will stay as they are. */
 const isTrendFlat = (measured: readonly PodTrend[], newPodCount: number): boolean => {
@@ -121,16 +133,9 @@ const isTrendFlat = (measured: readonly PodTrend[], newPodCount: number): boolea
   const factor = computeMeanFactor(measured);
   // A gross slowdown is not worth the wait for more proof.
   if (factor >= RELEVANT_SLOWDOWN.gross) return true;
-  const requests = sumBy(measured, ({ weight }) => weight);
   // Pods that are fast say nothing about younger ones that are slow.
   const speaksForAll = measured.length === newPodCount || factor >= RELEVANT_SLOWDOWN.factor;
-  // Warm-ups tend to be larger than lasting slowdowns, so a slower pod needs more proof, which errs towards waiting.
-  // Up to twice stable's latency it needs 100 requests, and at three times 225.
-  const hasEnoughRequests = requests >= TREND.requests * Math.max(1, (factor / 2) ** 2);
-  // Pods that miss the trend by less than half a standard error may well be getting faster. The next scrape tells.
-  // Both sides of this comparison of the mean margin are multiplied by `requests`.
-  const isClear = sumLogMargins(measured) >= MIN_FLAT_MARGIN * Math.sqrt(requests);
-  return speaksForAll && hasEnoughRequests && isClear;
+  return speaksForAll && hasRequestsForFlatTrend(measured) && isClearlyNotImproving(measured);
 };
 
 /** True if a pod's latest period began within its start, or within `MAX_WARM_UP_WAIT_MS` of its first user. */
@@ -140,16 +145,14 @@ const isPodNew = ({ name, periods }: LivePod, podAges: MetricState['podAges']): 
   return age < START_REQUESTS || from - firstUserAt < MAX_WARM_UP_WAIT_MS;
 };
 
+/** True while scrapes wait for a reference. Their pods are new but have no periods, and count as being as fast. */
+const hasUnratedScrapes = ({ podHistory }: Pick<MetricState, 'podHistory'>): boolean =>
+  podHistory !== undefined && podHistory.unrated.length > 0;
+
 /** Returns whether the new pods are getting faster, and how slow they are. Returns null if no pod is new any more. */
 export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
   const newPods = listLivePods(metric).filter((pod) => isPodNew(pod, metric.podAges));
-  if (newPods.length === 0) {
-    // A pod has no periods until the other version has had enough requests to compare it with. Until then, it
-    // counts as being as fast as that version.
-    const isWaitingForReference = (metric.podHistory?.unrated.length ?? 0) > 0;
-    return isWaitingForReference ? { trend: 'unknown', factor: 1 } : null;
-  }
-
+  if (newPods.length === 0) return hasUnratedScrapes(metric) ? { trend: 'unknown', factor: 1 } : null;
   const trends = newPods.map(({ periods }) => measurePodTrend(periods));
   const measured = trends.filter(({ logMargin }) => logMargin !== null);
   if (sumLogMargins(measured) < 0) return { trend: 'improving', factor: computeMeanFactor(trends) };

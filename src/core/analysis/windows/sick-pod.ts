@@ -8,7 +8,6 @@ import { addRouteCounts, type ScrapeReading, sumOverRoutes } from '../../../base
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getMetricCalibration } from '../counting/calibration.ts';
-import type { PodInterval } from '../counting/intervals.ts';
 import { findSickPod } from '../service/sick-pods.ts';
 
 /**
@@ -28,14 +27,17 @@ const findSickStablePod = (
   // A pod that fails is no standard for latency either, because a failure is often faster than the real work.
   const failingPod = analysis.metrics.map(getKnownPod).find((pod) => pod?.symptom === 'errors');
   if (spec.kind === 'latency' && failingPod !== undefined) return failingPod;
-
-  // For a latency metric, `findSickPod` expects the summed latency in the field `failures`. An error metric has one
-  // failure count. Scrapes that name no pod are grouped as one pod, which alone has no other to be compared with.
-  const intervals = stableReadings.map(({ pod, from, to, requests, failures, counts }): PodInterval => {
-    const failuresOrLatency = spec.kind === 'latency' ? sumOverRoutes(counts, LATENCY_SUM_KEY) : (failures[0] ?? 0);
-    return { pod: pod ?? '', from, to, requests, failures: failuresOrLatency };
-  });
+  const intervals = stableReadings.map((reading) => toPodInterval(spec, reading));
   return findSickPod(spec, intervals);
+};
+
+/**
+ * Converts a scrape for `findSickPod`, which reads a latency metric's summed latency from the field `failures`. Scrapes
+ * that name no pod become one pod, which alone has no other to be compared with.
+ */
+const toPodInterval = (spec: PlannedCounter, { pod, from, to, requests, failures, counts }: ScrapeReading) => {
+  const failuresOrLatency = spec.kind === 'latency' ? sumOverRoutes(counts, LATENCY_SUM_KEY) : (failures[0] ?? 0);
+  return { pod: pod ?? '', from, to, requests, failures: failuresOrLatency };
 };
 
 /** Records a sick pod of stable if the metric has none yet, and restarts the estimates that included that pod. */

@@ -99,21 +99,29 @@ const countFirstFailures = (periods: readonly PodPeriod[]): number =>
     'failures',
   );
 
+/** The requests in one age group, and the sum of their extra latency. */
+type AgeGroup = { readonly requests: number; readonly latency: number };
+
+/** The last group sets the allowance of all older pods, so it joins the previous group if it has fewer requests. */
+const mergeSmallLastGroup = (groups: readonly AgeGroup[]): readonly AgeGroup[] => {
+  const [previous, last] = groups.slice(-2);
+  if (previous === undefined || last === undefined || last.requests >= previous.requests) return groups;
+  const merged = { requests: previous.requests + last.requests, latency: previous.latency + last.latency };
+  return groups.toSpliced(-2, 2, merged);
+};
+
 /** Returns the curve that these periods show. A period's extra latency is spread evenly over its requests. */
 const measureExtraLatency = (periods: readonly PodPeriod[]): readonly number[] => {
-  const groups: { requests: number; latency: number }[] = [];
+  const groups: AgeGroup[] = [];
   for (const period of periods)
     for (const [index, requests] of divideAmongAgeGroups(period.age, period.requests).entries()) {
       const group = groups[index] ?? { requests: 0, latency: 0 };
       const latency = (period.extraLatency * requests) / period.requests;
       groups[index] = { requests: group.requests + requests, latency: group.latency + latency };
     }
-
-  // The allowance of all older pods follows from the last group, so it must not rest on a few requests.
-  const [previous, last] = groups.slice(-2);
-  if (previous !== undefined && last !== undefined && last.requests < previous.requests)
-    groups.splice(-2, 2, { requests: previous.requests + last.requests, latency: previous.latency + last.latency });
-  return groups.map(({ requests, latency }) => (requests === 0 ? 0 : roundForStorage(Math.max(0, latency / requests))));
+  return mergeSmallLastGroup(groups).map(({ requests, latency }) =>
+    requests === 0 ? 0 : roundForStorage(Math.max(0, latency / requests)),
+  );
 };
 
 /** With fewer requests, a route that was not slow may still have a warm-up. */
@@ -146,23 +154,21 @@ const measureRouteFactors = ({ podHistory, counts }: MetricState): NonNullable<W
   return Object.fromEntries(factors);
 };
 
-/** Lists the periods of each pod whose history begins with its first request. */
+/** Returns the first scrape of an unnamed pod that joined the first ones later, or Infinity if none has. */
+const findUnnamedPodAddedAt = (pods: readonly (readonly [name: string, periods: readonly PodPeriod[]])[]): Ms => {
+  const firstScrapes = pods.filter(([name]) => isUnnamedPod(name)).flatMap(([, periods]) => periods[0]?.to ?? []);
+  const earliest = Math.min(...firstScrapes);
+  return Math.min(...firstScrapes.filter((at) => at > earliest));
+};
+
+/**
+ * Lists the periods of each pod whose history begins with its first request. They end when an unnamed pod is added,
+ * because a router's counts cannot tell that pod from the old ones.
+ */
 const listWholePodHistories = ({ podHistory }: MetricState): readonly (readonly PodPeriod[])[] => {
-  const histories: (readonly PodPeriod[])[] = [];
-  const unnamedFirstScrapes: Ms[] = [];
-  for (const [name, periods] of Object.entries(podHistory?.periodsByPod ?? {})) {
-    const [first] = periods;
-    if (first?.age !== 0) continue;
-    histories.push(periods);
-    if (isUnnamedPod(name)) unnamedFirstScrapes.push(first.to);
-  }
-  // A router's counts cannot tell an old pod from one that was added later, so they count only before the first scrape
-  // of an added pod. If there is none, the minimum is Infinity, and every period counts.
-  const firstScrapeAt = Math.min(...unnamedFirstScrapes);
-  const podAddedAt = Math.min(...unnamedFirstScrapes.filter((at) => at > firstScrapeAt));
-  return histories
-    .map((periods) => periods.filter(({ to }) => to < podAddedAt))
-    .filter((periods) => periods.length > 0);
+  const pods = Object.entries(podHistory?.periodsByPod ?? {}).filter(([, periods]) => periods[0]?.age === 0);
+  const podAddedAt = findUnnamedPodAddedAt(pods);
+  return pods.map(([, periods]) => periods.filter(({ to }) => to < podAddedAt)).filter(({ length }) => length > 0);
 };
 
 /** Measures the pods' curve or their failures, by the kind of metric. Returns null without their first requests. */
