@@ -22,14 +22,9 @@ export interface ReadingPair extends Pick<OpenReading, 'stepIndex' | 'to'> {
 }
 
 export interface AlignedReadings {
-  /**
-   * The pairs of canary and stable counts that are final, because no further scrape is expected for their time range.
-   */
+  /** The pairs that are final, because no further scrape is expected for their time range. */
   readonly settledPairs: readonly ReadingPair[];
-  /**
-   * The pairs of canary and stable counts that still lack some scrape targets. They let the analysis detect a bad
-   * version without waiting for those targets.
-   */
+  /** The pairs that still lack some scrape targets. They can show a bad version without waiting for those. */
   readonly provisionalPairs: readonly ReadingPair[];
   readonly openReadings: readonly OpenReading[];
   /** The scrape intervals of the version under test for which the other version has no counts yet. */
@@ -47,9 +42,7 @@ interface AlignmentOptions {
 
 /** Scrapes that are at most this far apart count as simultaneous. */
 const SIMULTANEOUS_SCRAPE_MS: Ms = 500;
-/**
- * The latest scrapes of any two live targets are at most this many scrape intervals apart: one interval, plus a margin.
- */
+/** The latest scrapes of any two live targets are at most this many intervals apart: one, plus a margin. */
 export const MAX_SCRAPE_INTERVALS_APART = 1.25;
 /** A series without a point for this many scrape intervals has missed a scrape. */
 export const MAX_SCRAPE_GAP_INTERVALS = 1.5;
@@ -123,10 +116,7 @@ const pairWithReference = (
   return { ...pair, totalReferenceRequests: reference.requests * scaleToAllTargets };
 };
 
-/**
- * Merges the pairs of canary and stable counts that end in the same second of the same step. Pods that are scraped
- * together are then compared together.
- */
+/** Merges the pairs that end in the same second and step, so that pods scraped together are compared together. */
 const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] => {
   const groups = Map.groupBy(pairs, ({ stepIndex, to }) => `${stepIndex} ${Math.round(to / 1000)}`);
   return [...groups.values()].flatMap((group) => {

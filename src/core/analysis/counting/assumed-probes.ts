@@ -64,19 +64,20 @@ const isCanaryMissingProbes = ({ plan, stage, observation }: Rollout, { probes }
   return podCount === 1 && hasFewerRequestsThanProbes(scrapes, runningProbes);
 };
 
+/** True if the canary is ready, and no restart or failed readiness probe has been recorded for it. */
+const hasCanaryAnsweredEveryProbe = ({ observation, stage, analysis }: Rollout): boolean => {
+  const { restarts = 0, readinessFailures = 0 } = analysis.pods?.canary ?? {};
+  const isReady = hasStageFlag(stage, 'needsReadyCanary') && (observation?.canary?.ready ?? 0) > 0;
+  return isReady && restarts + readinessFailures === 0;
+};
+
 /** Returns the cursors, with a flag added if the canary's sample shows that the app does not count its probes. */
 export const checkAssumedProbes = (rollout: Rollout, cursors: Cursors, signals?: Signals, canary?: Sample): Cursors => {
   if (signals === undefined || canary === undefined || !isGuessingProbes(signals, cursors)) return cursors;
-  // An app may count the probes of one path, but not of another.
-  if (!signals.hasOnlyReadinessPath) return cursors;
-  const { observation, stage, analysis } = rollout;
-  // Missing requests prove nothing if a probe may have gone unanswered. A canary without a record has had no incident.
-  const { restarts = 0, readinessFailures = 0 } = analysis.pods?.canary ?? {};
-  const isReady = hasStageFlag(stage, 'needsReadyCanary') && (observation?.canary?.ready ?? 0) > 0;
-  const hasAnsweredProbes = isReady && restarts + readinessFailures === 0;
-  if (!hasAnsweredProbes) return cursors;
+  // Missing requests prove nothing if a probe went unanswered, or if the app may count the probes of another path.
+  if (!signals.hasOnlyReadinessPath || !hasCanaryAnsweredEveryProbe(rollout)) return cursors;
   const isDisproved = lacksSeriesAlthoughReady(cursors, canary) || isCanaryMissingProbes(rollout, signals, canary);
-  return isDisproved ? { ...cursors, [DISPROVED_KEY]: [stage.since, 0] } : cursors;
+  return isDisproved ? { ...cursors, [DISPROVED_KEY]: [rollout.stage.since, 0] } : cursors;
 };
 
 export const wereProbesDisproved = (cursors: Cursors): boolean => cursors[DISPROVED_KEY] !== undefined;
@@ -125,37 +126,44 @@ export const mayHaveHadTraffic = (
 const MIN_MISSING_SHARE_OF_PROBES = 1 / 3;
 
 /**
- * True if the assumed probes may have been users: the canary has fewer users than its weight should send it, or that is
- * not known yet. If 30 requests were subtracted, at least 10 users must be missing.
+ * Says whether the canary has so many fewer users than its weight should send it that the assumed probes may have been
+ * users. If 30 requests were subtracted, at least 10 users must be missing.
  */
-export const mayUsersHaveBeenSubtracted = ({ plan, analysis }: Rollout, name: string): boolean => {
-  // Without a history, the service may have so few users that probes would hide their failures in every step.
-  if (getMetricCalibration(plan.analysis, name).history === null) return false;
+const assessMissingUsers = ({ plan, analysis }: Rollout): 'missing' | 'none' | 'not-measured' | 'none-due-yet' => {
   // Only a preset's error metric measures the traffic. Its `assumedScrapes` also counts the assumed probes.
-  const errorMetric = analysis.metrics.find((metric) => metric.traffic && metric.assumedScrapes);
-  if (errorMetric?.traffic === undefined || errorMetric.assumedScrapes === undefined) {
-    // The answer is not known yet. Under Flagger or Argo Rollouts it never will be, so the probes stay subtracted.
-    return plan.controller === undefined;
-  }
-  const { answered, due } = countExpectedRequests(errorMetric.traffic, plan);
-  const isTooEarlyToTell = due === 0;
-  const missingUsers = due - answered;
-  return isTooEarlyToTell || missingUsers >= MIN_MISSING_SHARE_OF_PROBES * errorMetric.assumedScrapes;
+  const { traffic, assumedScrapes } = analysis.metrics.find((each) => each.traffic && each.assumedScrapes) ?? {};
+  if (traffic === undefined || assumedScrapes === undefined) return 'not-measured';
+  const { answered, due } = countExpectedRequests(traffic, plan);
+  if (due === 0) return 'none-due-yet';
+  return due - answered >= MIN_MISSING_SHARE_OF_PROBES * assumedScrapes ? 'missing' : 'none';
 };
 
 /**
- * Counts a reading's assumed probes as users again, so that a wrong assumption cannot fail a version.
- *
- * A latency metric gets them back in its counts by route too, because its mean is computed from those. An error metric
- * does not, because its counts by route also measure the traffic share.
+ * True if the comparison must allow that the assumed probes were users: while users are missing, and until that is
+ * known. Under Flagger or Argo Rollouts it never will be, so the answer is false. It is also false without a history,
+ * because the service may then have so few users that probes would hide their failures in every step.
+ */
+export const mayUsersHaveBeenSubtracted = (rollout: Rollout, name: string): boolean => {
+  if (getMetricCalibration(rollout.plan.analysis, name).history === null) return false;
+  const missingUsers = assessMissingUsers(rollout);
+  return missingUsers === 'not-measured' ? rollout.plan.controller === undefined : missingUsers !== 'none';
+};
+
+/** Adds a reading's assumed probes to its `requests` and `failures` again, but not to its counts by route. */
+export const withAssumedProbesInTotals = (reading: ScrapeReading): ScrapeReading => {
+  const { assumedProbes } = reading;
+  if (assumedProbes === undefined) return reading;
+  const failures = reading.failures.map((count, index) => count + (assumedProbes.failures[index] ?? 0));
+  return { ...reading, requests: reading.requests + assumedProbes.requests, failures };
+};
+
+/**
+ * Counts a reading's assumed probes as users again, so that a wrong assumption cannot fail a version. A latency metric
+ * gets them back in its counts by route too, because its mean is computed from those. An error metric does not, because
+ * its counts by route also measure the traffic share.
  */
 export const withAssumedProbesAsUsers = (reading: ScrapeReading, kind: 'counted' | 'latency'): ScrapeReading => {
-  const { assumedProbes, requests, failures, counts } = reading;
-  if (assumedProbes === undefined) return reading;
-  return {
-    ...reading,
-    requests: requests + assumedProbes.requests,
-    failures: failures.map((count, index) => count + (assumedProbes.failures[index] ?? 0)),
-    counts: kind === 'latency' ? addRouteCounts([counts, assumedProbes.counts]) : counts,
-  };
+  const restored = withAssumedProbesInTotals(reading);
+  if (kind === 'counted' || reading.assumedProbes === undefined) return restored;
+  return { ...restored, counts: addRouteCounts([reading.counts, reading.assumedProbes.counts]) };
 };

@@ -55,10 +55,7 @@ export const compareWithStableBaseline = (
   return updateEvidence(NO_EVIDENCE, { step: latest.step, subject, reference: total.stable }, settings);
 };
 
-/**
- * The labels that hold the name of the scraped Service, as set by the Prometheus Operator and by older annotation-based
- * scrape configs.
- */
+/** The Prometheus Operator and older annotation-based scrape configs put the scraped Service in these labels. */
 const SERVICE_LABELS = ['service', 'kubernetes_name'];
 
 const isScrapedViaService = ({ id }: Series, service: string | null): boolean =>

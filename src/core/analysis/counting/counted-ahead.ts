@@ -66,14 +66,18 @@ export interface PollIncrements {
   readonly cursors: Cursors;
 }
 
-/** By pod and scrape time, the fraction of an increase that an earlier job has not counted. */
-type RemainingFractions = Map<string | null, ReadonlyMap<Ms, number>>;
+/** The part of one counter's increase that an earlier job has counted. */
+interface Overlap {
+  /** By scrape time, the fraction of this poll's increase that is new. */
+  readonly fractions: ReadonlyMap<Ms, number>;
+  /** The requests that later polls still have to remove. */
+  readonly remaining: number;
+  /** The value up to which both jobs together have counted. */
+  readonly countedValue: number;
+}
 
-const scaleIncrements = (increments: readonly Increment[], fractions: RemainingFractions): readonly Increment[] =>
-  increments.map((increment) => {
-    const fraction = fractions.get(increment.pod)?.get(increment.to);
-    return fraction === undefined ? increment : { ...increment, amount: fraction * increment.amount };
-  });
+type CounterRole = keyof RequestCounts;
+type OverlapsByPod = ReadonlyMap<string | null, Readonly<Record<CounterRole, Overlap>>>;
 
 const groupCountersByPod = <Item extends Series | Increment>({ requests, failures }: ListsByRole<Item>) => ({
   requests: Map.groupBy(requests, ({ pod }) => pod),
@@ -81,75 +85,81 @@ const groupCountersByPod = <Item extends Series | Increment>({ requests, failure
 });
 
 /**
- * Finds the part of one pod's increase in this poll that an earlier job has counted, which is the overlap. If that job
- * counted up to 120 and this poll reads from 100 to 115, all 15 are removed, an overlap of 5 remains, and the pod is
- * still counted up to 120 (`countedValue`). If that job stopped below 100, the overlap is negative and removes nothing.
- *
+ * Measures one pod's overlap. If the earlier job counted up to 120 and this poll reads from 100 to 115, all 15 are
+ * removed, 5 remain, and the pod is still counted up to 120. If that job stopped below 100, nothing is removed.
  * `earlierValue` is known only in this job's first poll of the pod. Later polls get the remainder as `carriedOverlap`.
  */
 const measureOverlap = (
   series: readonly Series[],
   increments: readonly Increment[],
   { earlierValue, carriedOverlap }: { readonly earlierValue: number | undefined; readonly carriedOverlap: number },
-) => {
+): Overlap => {
   const increase = sumIncrements(increments);
   const latestValue = sumLatestValues(series);
   const startValue = latestValue - increase;
   const overlap = earlierValue === undefined ? carriedOverlap : earlierValue - startValue;
-  const remainingOverlap = Math.max(0, overlap - increase);
-  const fractions = listRemainingFractions(increments, overlap);
-  return { fractions, remainingOverlap, countedValue: latestValue + remainingOverlap };
+  const remaining = Math.max(0, overlap - increase);
+  return { fractions: listRemainingFractions(increments, overlap), remaining, countedValue: latestValue + remaining };
 };
 
 /**
- * Returns a poll's increments without the requests that an earlier job has counted. For the next job,
- * `directScrapeSums` holds the values up to which each pod has been counted, if they are ahead of Prometheus.
- *
- * Pods are compared by the sums of their counters, because a direct scrape and Prometheus label a series differently.
+ * Measures each pod's overlaps, and carries their remainders to the next poll as the values of cursors. A pod's series
+ * are summed, because a direct scrape and Prometheus label them differently.
  */
+const measureOverlapsByPod = (metric: MetricState, sample: CounterSample, poll: PollIncrements) => {
+  const series = groupCountersByPod(groupSeriesByRole(sample));
+  const increments = groupCountersByPod(poll.increments);
+  const cursors = { ...poll.cursors };
+  const measure = (pod: string | null, role: CounterRole): Overlap => {
+    const key = `overlap|${role}|${toPodKey(sample.version, pod)}`;
+    const overlap = measureOverlap(series[role].get(pod) ?? [], increments[role].get(pod) ?? [], {
+      earlierValue: findEarlierJobCounters(metric, sample.version, pod)?.[role],
+      carriedOverlap: cursors[key]?.[1] ?? 0,
+    });
+    if (overlap.remaining > 0) cursors[key] = [0, overlap.remaining];
+    else delete cursors[key];
+    return overlap;
+  };
+  const overlaps = new Map<string | null, Record<CounterRole, Overlap>>();
+  for (const pod of series.requests.keys())
+    overlaps.set(pod, { requests: measure(pod, 'requests'), failures: measure(pod, 'failures') });
+  return { overlaps, cursors };
+};
+
+/** Returns for the next job the values up to which each pod has been counted, if they are ahead of Prometheus. */
+const updateDirectScrapeSums = (metric: MetricState, sample: CounterSample, overlaps: OverlapsByPod) => {
+  const sums = new Map(Object.entries(metric.directScrapeSums ?? {}));
+  for (const [pod, { requests, failures }] of overlaps) {
+    const key = toPodKey(sample.version, pod);
+    // Deleting the pod first moves it to the end, so that the pods that were read last are saved.
+    sums.delete(key);
+    const isAhead = sample.hasDirectScrape || requests.remaining > 0 || failures.remaining > 0;
+    if (isAhead) sums.set(key, { requests: requests.countedValue, failures: failures.countedValue });
+  }
+  return Object.fromEntries([...sums].slice(-MAX_SAVED_PODS));
+};
+
+const removeOverlap = (increments: readonly Increment[], overlaps: OverlapsByPod, role: CounterRole) =>
+  increments.map((increment) => {
+    const fraction = overlaps.get(increment.pod)?.[role].fractions.get(increment.to);
+    return fraction === undefined ? increment : { ...increment, amount: fraction * increment.amount };
+  });
+
+/** Returns a poll's increments without the requests that an earlier job has counted, and the state for later polls. */
 export const withoutRequestsCountedAhead = (
   metric: MetricState,
   sample: CounterSample,
   poll: PollIncrements,
 ): PollIncrements & Pick<MetricState, 'directScrapeSums'> => {
-  const isScrapedDirectly = sample.hasDirectScrape === true;
-  const wasScrapedDirectly = metric.directScrapeSums !== undefined;
-  if (!isScrapedDirectly && !wasScrapedDirectly) return poll;
-  const seriesByPod = groupCountersByPod(groupSeriesByRole(sample));
-  const incrementsByPod = groupCountersByPod(poll.increments);
-  const cursors = { ...poll.cursors };
-  const countedAhead = new Map(Object.entries(metric.directScrapeSums ?? {}));
-  const fractions: Record<keyof RequestCounts, RemainingFractions> = { requests: new Map(), failures: new Map() };
-  for (const pod of seriesByPod.requests.keys()) {
-    const podKey = toPodKey(sample.version, pod);
-    const earlierCounters = findEarlierJobCounters(metric, sample.version, pod);
-    const countedValues = { requests: 0, failures: 0 };
-    let hasOverlapLeft = false;
-    for (const role of ['requests', 'failures'] as const) {
-      // The overlap that is left for the next poll is kept as a cursor's value. That cursor's time is unused.
-      const key = `overlap|${role}|${podKey}`;
-      const carriedOverlap = cursors[key]?.[1] ?? 0;
-      const overlap = measureOverlap(seriesByPod[role].get(pod) ?? [], incrementsByPod[role].get(pod) ?? [], {
-        earlierValue: earlierCounters?.[role],
-        carriedOverlap,
-      });
-      fractions[role].set(pod, overlap.fractions);
-      countedValues[role] = overlap.countedValue;
-      hasOverlapLeft ||= overlap.remainingOverlap > 0;
-      if (overlap.remainingOverlap > 0) cursors[key] = [0, overlap.remainingOverlap];
-      else delete cursors[key];
-    }
-    // Deleting the pod first moves it to the end, so that the pods that were read last are saved.
-    countedAhead.delete(podKey);
-    const isAheadOfPrometheus = isScrapedDirectly || hasOverlapLeft;
-    if (isAheadOfPrometheus) countedAhead.set(podKey, countedValues);
-  }
+  const wasEverScrapedDirectly = sample.hasDirectScrape || metric.directScrapeSums !== undefined;
+  if (!wasEverScrapedDirectly) return poll;
+  const { overlaps, cursors } = measureOverlapsByPod(metric, sample, poll);
   const increments = {
-    requests: scaleIncrements(poll.increments.requests, fractions.requests),
-    failures: scaleIncrements(poll.increments.failures, fractions.failures),
+    requests: removeOverlap(poll.increments.requests, overlaps, 'requests'),
+    failures: removeOverlap(poll.increments.failures, overlaps, 'failures'),
     // A histogram's buckets and sums lose the same fraction as its requests.
-    buckets: scaleIncrements(poll.increments.buckets, fractions.requests),
-    sums: scaleIncrements(poll.increments.sums, fractions.requests),
+    buckets: removeOverlap(poll.increments.buckets, overlaps, 'requests'),
+    sums: removeOverlap(poll.increments.sums, overlaps, 'requests'),
   };
-  return { increments, cursors, directScrapeSums: Object.fromEntries([...countedAhead].slice(-MAX_SAVED_PODS)) };
+  return { increments, cursors, directScrapeSums: updateDirectScrapeSums(metric, sample, overlaps) };
 };

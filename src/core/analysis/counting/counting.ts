@@ -47,9 +47,7 @@ export interface PollCounts {
   readonly directScrapeSums: MetricState['directScrapeSums'];
   readonly suspectedResets: readonly SuspectedCounterReset[];
   readonly restartFingerprints: MetricState['restartFingerprints'];
-  /**
-   * The counts of each new scrape interval, oldest first. `analysedReadings` is the subset that qualifies for analysis.
-   */
+  /** The counts of each new scrape interval, oldest first. `analysedReadings` are those that qualify for analysis. */
   readonly readings: readonly ScrapeReading[];
   readonly analysedReadings: readonly ScrapeReading[];
   readonly listedRoutes: readonly string[];
@@ -64,7 +62,6 @@ export interface PollCounts {
   readonly scrapedPodCount: number;
   /** The time up to which every current pod has been scraped. Null if there are no pods. */
   readonly scrapedUntil: Ms | null;
-  /** Whether requests are missing because a request counter decreased. */
   readonly counterGap: CountingGap;
   /** True if a new series began with requests, which `readings` then lack. */
   readonly hasUnreadFirstValues?: boolean;
@@ -76,15 +73,9 @@ export interface CountingOptions extends NewSeriesOptions {
   readonly version: VersionRole;
   /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
   readonly latencyBounds: readonly (number | null)[];
-  /**
-   * The time from which the step's requests are counted. A series that was not read before is also counted from this
-   * time.
-   */
+  /** The time from which the step's requests are counted, and so is a series that was not read before. */
   readonly countFrom: Ms;
-  /**
-   * The time from which requests count towards the current step, if that is later than `countFrom`. This applies to
-   * a metrics provider that reports in time buckets, and after a period without a job.
-   */
+  /** A later start for `stepCounts`, for a provider that reports in time buckets or after a period without a job. */
   readonly stepSince?: Ms;
   readonly scrapeMs: Ms;
   readonly ignoreFirstMs: Ms;
@@ -92,12 +83,8 @@ export interface CountingOptions extends NewSeriesOptions {
   readonly newPodsSince?: Ms | undefined;
   /** Only scrapes after this time are analysed. Defaults to `countFrom`. */
   readonly analysedSince?: Ms;
-  /**
-   * The preset's settings for the checks beyond the error rate, such as its route and status labels. Unset if the
-   * metric does not come from a preset.
-   */
+  /** How to read the series, such as their route and status labels. Unset if nothing is known about them. */
   readonly signals?: Signals | undefined;
-  /** The requests that the action's own smoke tests sent. */
   readonly smokeRequests?: SmokeTestRequests | undefined;
   readonly mayHaveHadTraffic?: (reading: ScrapeReading) => boolean;
   readonly stableUpdate?: StableUpdateWindow | null;
@@ -275,20 +262,18 @@ const listLatestScrapeTimes = (series: readonly Series[], scrapeMs: Ms): readonl
   return times.filter((at) => at >= oldest);
 };
 
-/**
- * False for a scrape that ends within `ignore-first` of its pod's first one, or that may include requests to stable's
- * old version. A pod that appeared after stable's update began has only run the new version.
- */
-const shouldAnalyseScrape = ({ pod, from, to }: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean => {
+/** False for a scrape that ends within `ignore-first` of its pod's first one, or may mix stable's two versions. */
+const shouldAnalyseScrape = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean => {
   const { version, ignoreFirstMs, stableUpdate } = options;
   // A pod whose first scrape is unknown counts as old.
-  const firstSeenAt = getPodFirstSeenTime(cursors, version, pod) ?? 0;
-  if (ignoreFirstMs > 0 && to <= firstSeenAt + ignoreFirstMs) return false;
-  if (stableUpdate == null) return true;
-  // A series without a pod may mix old and new pods, whenever it appeared.
-  const isUpdatedPod = pod !== null && firstSeenAt > stableUpdate.from;
-  return isUpdatedPod || from >= stableUpdate.to;
+  const firstSeenAt = getPodFirstSeenTime(cursors, version, reading.pod) ?? 0;
+  if (ignoreFirstMs > 0 && reading.to <= firstSeenAt + ignoreFirstMs) return false;
+  return stableUpdate == null || hasOnlyNewVersion(reading, firstSeenAt, stableUpdate);
 };
+
+/** True for a scrape after stable's update, or of a pod that appeared in it. A series without a pod may mix pods. */
+const hasOnlyNewVersion = ({ pod, from }: ScrapeReading, firstSeenAt: Ms, update: StableUpdateWindow): boolean =>
+  from >= update.to || (pod !== null && firstSeenAt > update.from);
 
 /**
  * Counts the canary pods that were first seen before the canary's newest scrape, and so have probably been scraped

@@ -1,6 +1,7 @@
 // A router names its series after the canary Service, so the canaries of consecutive releases share them. Between two
 // releases the router may keep counting, or delete the series and start them again at 0. Prometheus returns the old
-// points either way.
+// points either way. With a Traefik IngressRoute, stable's series get another name while a canary exists, so they can
+// be deleted too.
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
@@ -22,7 +23,6 @@ import { groupSeriesByRole, parseBucketId, SERIES_ROLES } from './scrape-counts.
 
 interface ScrapeContext {
   readonly version: VersionRole;
-  /** The time at which the rollout's first step began. */
   readonly firstStepAt: Ms;
   readonly scrapeMs: Ms;
   /** The request series of both versions. They show when each target was scraped. */
@@ -78,34 +78,50 @@ const listCounterSeries = (sample: Sample): readonly Series[] => {
   return sample.kind === 'buckets' ? sample.buckets : [];
 };
 
-/**
- * Returns the time of a series' last point from before this rollout if the router has deleted the series since, and
- * otherwise null. A deleted series has stopped, has fallen, or was absent from a scrape of its target.
- */
-const findDeletedSeriesEnd = ({ pod, points }: Series, newestScrapeAt: Ms, context: ScrapeContext): Ms | null => {
-  const { version, firstStepAt, scrapeMs, requestSeries } = context;
-  const maxGapMs = MAX_SCRAPE_GAP_INTERVALS * scrapeMs;
-  const oldPoint = points.findLast(([at]) => at <= firstStepAt);
-  if (oldPoint === undefined) return null;
-  const [oldAt, oldValue] = oldPoint;
-  // Traefik exports a deleted series for one more scrape, and that scrape may come just after the rollout's start.
-  const repeatedPoint = points.find(([at, value]) => at > firstStepAt && at - oldAt <= maxGapMs && value === oldValue);
-  const [endAt] = repeatedPoint ?? oldPoint;
-  const nextPoint = points.find(([at]) => at > endAt);
-  const hasMissedScrapeBy = (at: Ms): boolean => at - endAt > maxGapMs;
-  if (nextPoint === undefined) return hasMissedScrapeBy(newestScrapeAt) ? endAt : null;
+type Point = Series['points'][number];
 
-  const [nextAt, nextValue] = nextPoint;
-  const hasFallen = nextValue < oldValue;
-  // A gap alone may be a failed scrape. The series was absent only if its target was scraped between its two points.
-  const sameScrapeMs = scrapeMs / 2;
+const hasMissedScrape = (from: Ms, to: Ms, scrapeMs: Ms): boolean => to - from > MAX_SCRAPE_GAP_INTERVALS * scrapeMs;
+
+/**
+ * Returns a series' last point with its value from before this rollout. Traefik exports a deleted series for one more
+ * scrape, so that point may come just after the rollout's start.
+ */
+const findLastOldPoint = ({ points }: Series, { firstStepAt, scrapeMs }: ScrapeContext): Point | undefined => {
+  const oldPoint = points.findLast(([at]) => at <= firstStepAt);
+  if (oldPoint === undefined) return undefined;
+  const [oldAt, oldValue] = oldPoint;
+  const isRepeat = ([at, value]: Point): boolean =>
+    at > firstStepAt && !hasMissedScrape(oldAt, at, scrapeMs) && value === oldValue;
+  return points.find(isRepeat) ?? oldPoint;
+};
+
+/**
+ * True if the router deleted a series between two consecutive points, and started it again at 0. The signs are a fall,
+ * and its absence from a scrape of its target. One is enough for the canary. Stable needs both, because its counters
+ * can be days old, and counting one of them from 0 by mistake would distort the comparison.
+ */
+const wasRecreated = ({ pod }: Series, [from, before]: Point, [to, after]: Point, context: ScrapeContext): boolean => {
+  const { version, scrapeMs, requestSeries } = context;
+  const hasFallen = after < before;
+  // A gap alone may be a failed scrape. Points within half an interval belong to the same scrape.
   const wasAbsent =
-    hasMissedScrapeBy(nextAt) && wasPodScrapedBetween(requestSeries, pod, endAt + sameScrapeMs, nextAt - sameScrapeMs);
-  // With a Traefik IngressRoute, stable's series get another name while a canary exists, so they can be deleted too.
-  // Stable needs stronger proof of a deletion than the canary, because its counters can be days old. Counting one of
-  // them from 0 by mistake would distort the comparison.
-  const wasDeleted = version === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
-  return wasDeleted ? endAt : null;
+    hasMissedScrape(from, to, scrapeMs) &&
+    wasPodScrapedBetween(requestSeries, pod, from + scrapeMs / 2, to - scrapeMs / 2);
+  return version === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
+};
+
+/**
+ * Returns the time of a series' last old point if the router deleted the series after it, and otherwise null. A deleted
+ * series has either stopped or been recreated. Stopping is proof enough for both versions, because such a series has no
+ * new value that could be counted from 0.
+ */
+const findDeletedSeriesEnd = (series: Series, newestScrapeAt: Ms, context: ScrapeContext): Ms | null => {
+  const lastOld = findLastOldPoint(series, context);
+  if (lastOld === undefined) return null;
+  const [endAt] = lastOld;
+  const next = series.points.find(([at]) => at > endAt);
+  if (next === undefined) return hasMissedScrape(endAt, newestScrapeAt, context.scrapeMs) ? endAt : null;
+  return wasRecreated(series, lastOld, next, context) ? endAt : null;
 };
 
 /**

@@ -27,28 +27,30 @@ export const getNewestScrapeTime = ({ recentScrapes }: MetricState): Ms =>
 const getOldestScrapeTime = ({ recentScrapes }: MetricState): Ms =>
   Math.min(recentScrapes?.readings.canary[0]?.from ?? Infinity, recentScrapes?.readings.stable[0]?.from ?? Infinity);
 
-/**
- * Counts the canary pods that were scraped earlier, but not in the `periodMs` before the newest scrape of either
- * version. Pods that have been deleted do not count.
- */
-export const countUnscrapedCanaryPods = (rollout: Rollout, metric: MetricState, periodMs: Ms): number => {
-  const { plan, observation } = rollout;
+/** Lists the canary pods that this job has read. A router's series name the router's pods, which are left out. */
+const listSeenCanaryPods = ({ plan }: Rollout, { cursors }: MetricState) =>
+  listSeenPods(cursors, 'canary').filter(({ name }) => name.startsWith(`${plan.target.canaryDeployment}-`));
+
+/** Lists the seen canary pods without a scrape in the `periodMs` before the newest scrape of either version. */
+const listUnscrapedCanaryPods = (rollout: Rollout, metric: MetricState, periodMs: Ms) => {
+  const { ignoreFirstMs } = rollout.plan.analysis;
   const periodStart = getNewestScrapeTime(metric) - periodMs;
   const lastScrapes = listLastCanaryScrapes(rollout, metric);
-  // A router's series name the router's pods, which are not the canary's.
-  const podPrefix = `${plan.target.canaryDeployment}-`;
-  const seenPods = listSeenPods(metric.cursors, 'canary').filter(({ name }) => name.startsWith(podPrefix));
-  const unscrapedPods = seenPods.filter(({ name, firstSeenAt }) => {
+  return listSeenCanaryPods(rollout, metric).filter(({ name, firstSeenAt }) => {
     // Older scrapes are forgotten, and those during `ignore-first` are never kept, so their absence shows nothing.
-    const scrapesExpectedSince = Math.max(getOldestScrapeTime(metric), firstSeenAt + plan.analysis.ignoreFirstMs);
+    const scrapesExpectedSince = Math.max(getOldestScrapeTime(metric), firstSeenAt + ignoreFirstMs);
     return (lastScrapes.get(name) ?? scrapesExpectedSince) < periodStart;
   });
+};
 
+/** Counts the canary pods that still exist, but have not been scraped for `periodMs`. */
+export const countUnscrapedCanaryPods = (rollout: Rollout, metric: MetricState, periodMs: Ms): number => {
+  const unscrapedPods = listUnscrapedCanaryPods(rollout, metric, periodMs);
   // The keys of `restartFingerprints` are the names of the existing pods. It is null if this poll did not read them.
-  const { ready = 0, restartFingerprints: livePods = null } = observation?.canary ?? {};
+  const { ready = 0, restartFingerprints: livePods = null } = rollout.observation?.canary ?? {};
   if (livePods !== null) return unscrapedPods.filter(({ name }) => Object.hasOwn(livePods, name)).length;
   // Without the pods' names, all pods beyond the number of ready ones are taken to be deleted.
-  const deletedPodCount = Math.max(0, seenPods.length - ready);
+  const deletedPodCount = Math.max(0, listSeenCanaryPods(rollout, metric).length - ready);
   return Math.max(0, unscrapedPods.length - deletedPodCount);
 };
 

@@ -1,7 +1,7 @@
 // Requests that the `load` input generates are not user traffic, so they are subtracted from the counters of the pods
 // that served them.
 
-import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
+import { FAILED_KEY, parseCountKey, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { GeneratedRequest } from '../../../base/model/load.ts';
 import { getRouteCount, listCountedRoutes, type ScrapeReading } from '../../../base/model/readings.ts';
@@ -13,6 +13,7 @@ import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import type { Cursors } from './increments.ts';
 import { getLastPointTime } from './new-series.ts';
 import { createPollMemory, type PollMemory } from './poll-memory.ts';
+import { removeFromRouteCounts } from './scrape-counts.ts';
 
 interface GeneratedLoadOptions {
   readonly version: VersionRole;
@@ -78,40 +79,42 @@ const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly st
   return matchingRoutes.length > 0 ? matchingRoutes : routes;
 };
 
+interface GeneratedResponse extends Pick<GeneratedRequest, 'path' | 'status'> {
+  /** True if the metric's `failures` selector is taken to count this status. */
+  readonly isFailure: boolean;
+}
+
 /**
- * Subtracts up to `maxRequests` requests with this status from one route of an error metric, but no more than the route
- * has. A 503 is looked for under `503`, and then under `5xx`. The requests, that status and the failures all fall. The
- * failures have their own limit, because the metric may not count every 5xx as failed.
+ * Returns how many of a route's requests had this response, and the status under which they are counted, if any. A 503
+ * is looked for under `503`, and then under `5xx`. Counts without any status only tell failures from successes.
  */
+const findMatchingRequests = ({ counts }: ScrapeReading, route: string, { status, isFailure }: GeneratedResponse) => {
+  const getCount = (countName: string): number => getRouteCount(counts, countName, route);
+  const countedStatus = [String(status), `${String(status)[0]}xx`].find((countName) => getCount(countName) > 0);
+  if (countedStatus !== undefined) return { count: getCount(countedStatus), status: countedStatus };
+  const hasStatuses = Object.keys(counts).some((key) => isHttpStatusOrZero(parseCountKey(key)[0]));
+  if (hasStatuses) return { count: 0, status: null };
+  return { count: isFailure ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY), status: null };
+};
+
+/** Subtracts up to `maxRequests` requests with this response from one route of an error metric. */
 const subtractFromCounters = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string,
-  status: number,
+  response: GeneratedResponse,
 ): ScrapeReading => {
-  const getCount = (countName: string): number => getRouteCount(reading.counts, countName, route);
-  const isFailure = status >= 500;
-  const statusName = [String(status), `${String(status)[0]}xx`].find((countName) => getCount(countName) > 0);
-  const withSameStatus = statusName === undefined ? 0 : getCount(statusName);
-  // Series without a status label only tell failures from successes.
-  const withSameOutcome = isFailure ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY);
-  const countKeys = Object.keys(reading.counts).map(parseCountKey);
-  const hasStatuses = countKeys.some(([countName]) => isHttpStatusOrZero(countName));
-  const amount = Math.max(0, Math.min(maxRequests, hasStatuses ? withSameStatus : withSameOutcome));
-  const failures = isFailure ? Math.min(amount, getCount(FAILED_KEY)) : 0;
-
+  const { count, status } = findMatchingRequests(reading, route, response);
+  const requests = Math.max(0, Math.min(maxRequests, count));
+  // The route may have fewer failures than that, because the `failures` selector may leave out a route or a status.
+  const failed = response.isFailure ? Math.min(requests, getRouteCount(reading.counts, FAILED_KEY, route)) : 0;
   const counts = { ...reading.counts };
-  counts[toCountKey(REQUESTS_KEY, route)] = getCount(REQUESTS_KEY) - amount;
-  if (statusName !== undefined) counts[toCountKey(statusName, route)] = withSameStatus - amount;
-  if (failures > 0) counts[toCountKey(FAILED_KEY, route)] = getCount(FAILED_KEY) - failures;
-  const requests = reading.requests - amount;
-  return { ...reading, requests, failures: reading.failures.map((count) => count - failures), counts };
+  removeFromRouteCounts(counts, route, { requests, status, failed });
+  const failures = reading.failures.map((total) => total - failed);
+  return { ...reading, requests: reading.requests - requests, failures, counts };
 };
 
-/**
- * Subtracts generated requests from a latency histogram. The latency that the pod measured for them is unknown, so
- * every bucket loses the same share.
- */
+/** Subtracts requests from a histogram. The pod's latency for them is unknown, so each bucket loses the same share. */
 const subtractFromHistogram = (reading: ScrapeReading, maxRequests: number, route: string): ScrapeReading => {
   const routeRequests = getRouteCount(reading.counts, REQUESTS_KEY, route);
   const amount = Math.min(maxRequests, routeRequests);
@@ -122,23 +125,23 @@ const subtractFromHistogram = (reading: ScrapeReading, maxRequests: number, rout
     if (countRoute === route) counts[key] = (count * (routeRequests - amount)) / routeRequests;
   }
   const requests = reading.requests - amount;
-  const failures = reading.failures.map((count) => (count * requests) / reading.requests);
-  return { ...reading, requests, failures, counts };
+  const slowRequests = reading.failures.map((count) => (count * requests) / reading.requests);
+  return { ...reading, requests, failures: slowRequests, counts };
 };
 
 /** Subtracts up to `count` requests from the routes that may have counted them. `notFound` are left over. */
 const subtractFromRoutes = (
   reading: ScrapeReading,
   count: number,
-  { path, status }: Pick<GeneratedRequest, 'path' | 'status'>,
+  response: GeneratedResponse,
   isHistogram: boolean,
 ): { readonly rest: ScrapeReading; readonly notFound: number } => {
   let rest = reading;
   let notFound = count;
-  for (const route of listRoutesForPath(reading, path)) {
+  for (const route of listRoutesForPath(reading, response.path)) {
     const requestsBefore = rest.requests;
     if (isHistogram) rest = subtractFromHistogram(rest, notFound, route);
-    else rest = subtractFromCounters(rest, notFound, route, status);
+    else rest = subtractFromCounters(rest, notFound, route, response);
     notFound -= requestsBefore - rest.requests;
   }
   return { rest, notFound };
@@ -167,7 +170,8 @@ const subtractGeneratedLoadFromScrape = (
     const since = Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS);
     const newRequests = sent.filter(({ at }) => at > since && at <= reading.to + CLOCK_SKEW_MS);
     const backlog = memory.getAmount(key) ?? 0;
-    const subtracted = subtractFromRoutes(rest, backlog + newRequests.length, example, isHistogram);
+    const response = { ...example, isFailure: example.status >= 500 };
+    const subtracted = subtractFromRoutes(rest, backlog + newRequests.length, response, isHistogram);
     rest = subtracted.rest;
     // Only requests near the scrape are carried over. Any other that was not found would later take a user's place.
     const possiblyLate = sent.filter(({ at }) => Math.abs(at - reading.to) <= NEAR_SCRAPE_MS).length;

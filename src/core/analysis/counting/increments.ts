@@ -38,10 +38,7 @@ export interface IncrementOptions {
    * scale with their requests.
    */
   readonly newPodsSince?: Ms | undefined;
-  /**
-   * Returns true if a series without a point before `countFrom` started at zero in this rollout. Unset if that is
-   * unknown.
-   */
+  /** True if a series without a point before `countFrom` started at zero in this rollout. Unset if unknown. */
   readonly isNew?: (series: Series) => boolean;
   /**
    * If set, the first value of a new series is counted as requests that arrived after this time. If unset, that value
@@ -202,15 +199,12 @@ const countIncreasesAcrossReset = (start: Point, points: Series['points']): Seri
   return { increases, cursor: points.at(-1) ?? start, lowSince: null };
 };
 
-/**
- * Whether requests are missing because a series is below its earlier value. With `open` they may still be reported, and
- * with `lost` they never will be.
- */
+/** Whether a counter decrease left requests uncounted. With `open` they may still come, and with `lost` they cannot. */
 export type CountingGap = 'none' | 'open' | 'lost';
 
 /**
- * Returns whether a counter decrease left requests uncounted in a poll. They are `lost` if counting continued from a
- * lower value without a reset to zero, because the requests between the restart and that value were skipped.
+ * Returns a poll's worst gap. It is `lost` if counting continued from a lower value without a reset to zero, because
+ * the requests between the restart and that value were skipped.
  */
 export const detectCountingGap = (
   before: Cursors,
@@ -230,7 +224,6 @@ export const detectCountingGap = (
   return gap;
 };
 
-/** The values of a pod's counter before and after a decrease. */
 export interface CounterDrop {
   readonly pod: string;
   readonly valueBefore: number;
@@ -345,10 +338,7 @@ const findNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], optio
   return firstSeenByPod;
 };
 
-/**
- * Lists the points of a series that were not processed yet. A series that is read for the first time starts at its last
- * point before `countFrom`.
- */
+/** Lists a series' points after its cursor. Without a cursor, they begin with its last point up to `countFrom`. */
 const listUnprocessedPoints = (
   points: Series['points'],
   cursor: Point | undefined,

@@ -10,12 +10,12 @@ export interface PodInterval {
   readonly from: Ms;
   readonly to: Ms;
   readonly requests: number;
+  /** The failed or slow requests. Only `listPodLatencyIntervals` puts a sum of latencies here. */
   readonly failures: number;
 }
 
 type TimeRange = Pick<PodInterval, 'from' | 'to'>;
 
-/** A counter series, with the total (requests or failures) that it is added to or subtracted from. */
 interface SignedSeries {
   readonly contributesTo: 'requests' | 'failures';
   readonly sign: 1 | -1;
@@ -23,11 +23,8 @@ interface SignedSeries {
 }
 
 /**
- * Splits stable's history into requests and failures by pod and scrape interval. Only `counters` and `buckets` samples
- * yield any.
- *
- * For a histogram, failures are the requests slower than `bound`, which must be one of its own bounds. With a null
- * `bound` there are no failures.
+ * Splits a sample of counters or buckets into requests and failures by pod and scrape interval. A histogram's failures
+ * are the requests slower than `bound`, which must be one of its own bounds. With a null `bound` it has none.
  *
  * Counts from before a series' first point are unknown and left out. So is any interval in which a pod's counter
  * decreases, because the cause may be a reset or a second Prometheus replica.

@@ -77,7 +77,7 @@ const isCanaryTrafficUnpredictable = (plan: Plan, metric: MetricState): boolean 
 
 /**
  * True if the canary may plausibly have had no request yet. Its series only appears with the first request. In a quiet
- * step, that holds until all steps together should have sent it `min-requests`. A `query` gets no lower limit here.
+ * step, that holds until all steps together should have sent it the plan's whole `min-requests`, even for a `query`.
  */
 export const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): boolean => {
   const { plan, record } = rollout;

@@ -218,21 +218,24 @@ const MIN_MEASURED_REQUESTS = 250;
 /** In a quiet step, it is enough to have measured this share of its requests. */
 const MIN_MEASURED_SHARE_OF_STEP = 1 / 4;
 
+/** Returns the measurement with its provisional scrapes made final, because a step does not wait for another poll. */
+const withProvisionalScrapes = ({ earlierRequests, period }: ShareMeasurement): ShareMeasurement => ({
+  earlierRequests,
+  period: { ...period, podTallies: mergeTalliesByPod([...period.podTallies, ...period.talliesSincePoll]) },
+});
+
 /**
  * Returns the canary's share of the requests at the current weight. It is null if too few could be measured, or if the
- * share depends on the assumed probes.
+ * share depends on the assumed probes. The provisional scrapes count, unless the cluster may have changed or they void
+ * the period by showing one serving pod too many.
  */
 export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {
-  if (metric.shareMeasurement === undefined || doesShareDependOnProbes(metric)) return null;
-  const { earlierRequests, period } = metric.shareMeasurement;
-  // A step does not wait for another poll, so its last scrapes count unless the cluster may have changed.
-  const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.talliesSincePoll;
-  const podTallies = mergeTalliesByPod([...period.podTallies, ...latest]);
-  const withLatest = sumMeasuredRequests({ earlierRequests, period: { ...period, podTallies } });
-  const withoutLatest = sumMeasuredRequests(metric.shareMeasurement);
-  const stepRequests = metric.step.canary.requests + metric.step.stable.requests;
+  const { shareMeasurement: measurement, step } = metric;
+  if (measurement === undefined || doesShareDependOnProbes(metric)) return null;
+  const stepRequests = step.canary.requests + step.stable.requests;
   const minRequests = Math.min(MIN_MEASURED_REQUESTS, MIN_MEASURED_SHARE_OF_STEP * stepRequests);
-  // The last scrapes can void the period, if they show one serving pod too many.
-  const requests = [withLatest, withoutLatest].find(({ canary, stable }) => canary + stable > minRequests);
+  const isClusterUnchanged = !mayClusterHaveChanged(rollout, metric, measurement.period);
+  const candidates = isClusterUnchanged ? [withProvisionalScrapes(measurement), measurement] : [measurement];
+  const requests = candidates.map(sumMeasuredRequests).find(({ canary, stable }) => canary + stable > minRequests);
   return requests === undefined ? null : toCanaryShare(requests);
 };

@@ -27,10 +27,7 @@ const NEW_STEP_STATE = {
   verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
 } as const;
 
-/**
- * Creates a metric's initial state, with one sequential test for each entry of `bounds`. A null bound counts failed
- * requests, and a threshold metric has no bounds.
- */
+/** Creates a metric's initial state, with one sequential test for each bound that `listAnalysedBounds` returns. */
 export const createMetricState = (name: string, bounds: readonly (number | null)[]): MetricState => ({
   name,
   nextQueryAt: 0,
@@ -77,10 +74,7 @@ export const listAnalysedBounds = (spec: PlannedMetric, analysis: PlannedAnalysi
   return spec.kind === 'counted' || latencyBounds.length === 0 ? [null] : latencyBounds;
 };
 
-/**
- * Clears the previous step's counts and measurements when the weight changes. The evidence is kept, because it is about
- * the version and not the step.
- */
+/** Clears a step's counts when the weight changes. The evidence is about the version, so it is kept. */
 export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState => ({
   ...metric,
   ...NEW_STEP_STATE,
@@ -92,10 +86,7 @@ export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState
   failedInStep: metric.verdict.kind === 'held' ? metric.failedInStep : 0,
 });
 
-/**
- * Empty values for the metric state that is derived from comparing the versions, such as responses by route and latency
- * profiles.
- */
+/** Empty values for the state that is derived from comparing the versions. */
 export const NO_COMPARISON_STATE = {
   recentScrapes: undefined,
   responsesByStep: undefined,
@@ -116,10 +107,7 @@ export const withoutEvidence = (metric: MetricState): MetricState => ({
   ...NO_COMPARISON_STATE,
 });
 
-/**
- * Returns the version that the analysis tests. This is the canary until stable is updated. From then on it is stable,
- * and the canary is the known good reference.
- */
+/** Returns the canary until stable is updated. From then on stable is tested, and the canary is the reference. */
 export const getVersionUnderTest = (rollout: Rollout): VersionRole =>
   rollout.phase === 'promoting' && rollout.promotion.committedAt !== null ? 'stable' : 'canary';
 

@@ -37,10 +37,7 @@ export const mapSampleSeries = <AnySample extends Sample>(
 export const filterSampleSeries = (sample: Sample, isKept: (series: Series) => boolean): Sample =>
   changeSeriesLists(sample, (list) => list.filter(isKept));
 
-/**
- * Assigns each series to the app's pod, for collectors and old scrape configs that put its name in a label other than
- * `pod`.
- */
+/** Sets each series' `pod` to the app's pod, which collectors and old scrape configs name in another label. */
 export const withAppPodNames = (sample: Sample, signals: Pick<Signals, 'podLabel'> | undefined): Sample => {
   const label = signals?.podLabel ?? 'pod';
   return label === 'pod'

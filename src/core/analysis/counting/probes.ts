@@ -18,6 +18,7 @@ import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { isGuessingProbes, withoutDisprovedAssumptions } from './assumed-probes.ts';
 import type { Cursors } from './increments.ts';
 import { createPollMemory, type PollMemory } from './poll-memory.ts';
+import { removeFromRouteCounts } from './scrape-counts.ts';
 
 /** The last round of the `checks` input. Each check sent one request to one pod. */
 export interface SmokeTestRequests {
@@ -42,26 +43,40 @@ const TARGET_DISCOVERY_MS: Ms = 10_000;
 const MAX_DIRECT_READING_MS: Ms = 5_000;
 /** The status that frameworks return to a readiness probe while they start. */
 const NOT_READY_STATUS = '503';
+/** This stands for every successful status: 2xx, and gRPC's `OK`. */
+const SUCCESS = 'success';
+
+/** Lists the wanted counts of a route. A null `route` means all: first '' (no route label), and then the busiest. */
+const listCounts = (counts: RouteCounts, route: string | null, isWanted: (countName: string) => boolean) =>
+  Object.entries(counts)
+    .map(([key, count]) => {
+      const [countName, countRoute] = parseCountKey(key);
+      return { countName, countRoute, count };
+    })
+    .filter(({ countName, countRoute }) => isWanted(countName) && (route === null || countRoute === route))
+    .sort((a, b) => Number(a.countRoute !== '') - Number(b.countRoute !== '') || b.count - a.count);
+
+const matchesStatus = (countName: string, status: string): boolean =>
+  status === SUCCESS
+    ? getHttpStatusClass(countName) === 2 || countName === 'OK'
+    : countName === status || countName === `${status[0]}xx`;
 
 /**
- * Lists the counts that hold requests with this route and status. Without a `status`, they are successes: 2xx, or
- * gRPC's `OK`. A null `route` means any route: first the requests without a route label (''), and then the busiest.
+ * Lists the requests with this route and status. If the series have no status label, only successes can be found, as
+ * the requests that did not fail. Their `countName` is null.
  */
-const listMatchingCounts = (counts: RouteCounts, route: string | null, status: string | undefined) => {
-  const entries = Object.entries(counts).map(([key, count]) => {
-    const [countName, countRoute] = parseCountKey(key);
-    return { countName, countRoute, count };
+const listMatchingRequests = (
+  counts: RouteCounts,
+  route: string | null,
+  status: string,
+): readonly { readonly countName: string | null; readonly countRoute: string; readonly count: number }[] => {
+  const hasStatuses = Object.keys(counts).some((key) => isResponseStatus(parseCountKey(key)[0]));
+  if (hasStatuses) return listCounts(counts, route, (countName) => matchesStatus(countName, status));
+  if (status !== SUCCESS) return [];
+  return listCounts(counts, route, (countName) => countName === REQUESTS_KEY).map(({ countRoute, count }) => {
+    const successes = count - getRouteCount(counts, FAILED_KEY, countRoute);
+    return { countName: null, countRoute, count: successes };
   });
-  const hasStatuses = entries.some(({ countName }) => isResponseStatus(countName));
-  const matchesStatus = (countName: string): boolean => {
-    // Without a status label, successes can only come from the total, and no particular status can be found.
-    if (!hasStatuses) return status === undefined && countName === REQUESTS_KEY;
-    if (status === undefined) return getHttpStatusClass(countName) === 2 || countName === 'OK';
-    return countName === status || countName === `${status[0]}xx`;
-  };
-  return entries
-    .filter(({ countName, countRoute }) => matchesStatus(countName) && (route === null || countRoute === route))
-    .sort((a, b) => Number(a.countRoute !== '') - Number(b.countRoute !== '') || b.count - a.count);
 };
 
 /**
@@ -77,31 +92,24 @@ const capSlowRequests = (reading: ScrapeReading, slowKeys: readonly string[]): S
   return { ...reading, failures: reading.failures.map((count) => Math.min(count, reading.requests)), counts };
 };
 
-/**
- * Returns a scrape without up to `maxRequests` of its requests with this route and status. They leave each count that
- * includes them. A null `route` means any route, and no `status` means successes.
- */
+/** Returns a scrape without up to `maxRequests` of its requests with this route and status. A null `route` is any. */
 const subtractRequests = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string | null,
-  status?: string,
+  status = SUCCESS,
 ): ScrapeReading => {
   const counts = { ...reading.counts };
   let remaining = maxRequests;
   let removedFailures = 0;
-  for (const { countName, countRoute, count } of listMatchingCounts(counts, route, status)) {
-    const failed = getRouteCount(counts, FAILED_KEY, countRoute);
-    // Without statuses, the request count includes the failed requests, which must not be removed.
-    const available = countName === REQUESTS_KEY ? count - failed : count;
-    const amount = Math.max(0, Math.min(remaining, available));
-    // A 5xx response is also in the failed count, unless the metric's `failures` selector leaves it out.
-    const failures = getHttpStatusClass(countName) === 5 ? Math.min(amount, failed) : 0;
-    counts[toCountKey(REQUESTS_KEY, countRoute)] = getRouteCount(counts, REQUESTS_KEY, countRoute) - amount;
-    if (countName !== REQUESTS_KEY) counts[toCountKey(countName, countRoute)] = count - amount;
-    if (failures > 0) counts[toCountKey(FAILED_KEY, countRoute)] = failed - failures;
+  for (const { countName, countRoute, count } of listMatchingRequests(counts, route, status)) {
+    const amount = Math.max(0, Math.min(remaining, count));
+    // Only a 5xx is taken for a failure. The route has fewer failures if the `failures` selector leaves this one out.
+    const isFailure = countName !== null && getHttpStatusClass(countName) === 5;
+    const failed = isFailure ? Math.min(amount, getRouteCount(counts, FAILED_KEY, countRoute)) : 0;
+    removeFromRouteCounts(counts, countRoute, { requests: amount, status: countName, failed });
     remaining -= amount;
-    removedFailures += failures;
+    removedFailures += failed;
   }
   const requests = reading.requests - (maxRequests - remaining);
   // Only a histogram has `>BOUND` counts. Its `failures` are slow requests, and not errors.
@@ -113,24 +121,21 @@ const subtractRequests = (
 const OVERSUBTRACTED_KEY = 'oversubtracted';
 const SCRAPES_NOT_COUNTED_KEY = 'scrapes-not-counted';
 
-/**
- * True if an idle pod counted fewer probes or scrapes than were expected. User requests were then subtracted in their
- * place.
- */
+/** True if an idle pod counted fewer probes or scrapes than expected, so that users were subtracted in their place. */
 export const wereUsersSubtracted = (cursors: Cursors, version: VersionRole): boolean =>
   cursors[`${OVERSUBTRACTED_KEY}|${version}`] !== undefined;
 
 /**
- * Returns the probes to subtract. A client that calls as regularly as a probe looks like one in stable's history, but
- * it follows the weight. The probes that were inferred from that history are therefore dropped for good once their
- * route goes silent on any pod for two periods. A startup probe is meant to stop, so its silence disproves nothing.
+ * Marks the route of an inferred probe as disproved once it has been silent on any pod for two periods. A client that
+ * calls as regularly as a probe looks like one in stable's history, but it follows the weight. A startup probe is meant
+ * to stop, so its silence disproves nothing.
  */
-const dropDisprovedProbes = (
+const recordDisprovedProbes = (
   probes: readonly CountedProbe[],
   reading: ScrapeReading,
   memory: PollMemory,
   { pod, scrapeRequests }: ProbedPod,
-): readonly CountedProbe[] => {
+): void => {
   for (const { route, intervalMs, isStartup, isInferred } of probes) {
     if (!isInferred || isStartup) continue;
     const requests =
@@ -142,8 +147,10 @@ const dropDisprovedProbes = (
     if (requests > 0) memory.remember(key, { at: reading.to });
     else if (hasStopped) memory.remember(`disproved-probe|${route}`);
   }
-  return probes.filter(({ route, isInferred }) => !isInferred || !memory.has(`disproved-probe|${route}`));
 };
+
+const isProbeDisproved = ({ route, isInferred }: CountedProbe, memory: PollMemory): boolean =>
+  isInferred === true && memory.has(`disproved-probe|${route}`);
 
 /** Returns the requests that a scrape itself adds to the counters. It is 1 if the app may count its scrapes. */
 const countRequestsPerScrape = ({ scrapeCounting }: Signals, memory: PollMemory): number =>
@@ -252,7 +259,8 @@ const subtractProbes = (
   if (disprovesScrapes) memory.remember(SCRAPES_NOT_COUNTED_KEY);
 
   const probedPod = { pod, isFirstScrape, isStarting, scrapeRequests: countRequestsPerScrape(signals, memory) };
-  const probes = dropDisprovedProbes(signals.probes, reading, memory, probedPod);
+  recordDisprovedProbes(signals.probes, reading, memory, probedPod);
+  const probes = signals.probes.filter((probe) => !isProbeDisproved(probe, memory));
   const { users, isBacklogFull } = subtractProbesWithBacklog(reading, probes, memory, probedPod);
 
   // If the app does not count all that was expected, the pod's earlier scrapes lost users in its place. A starting pod

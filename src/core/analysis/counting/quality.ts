@@ -1,7 +1,6 @@
 // Decides the quality of a source's counts, once, as its samples enter.
 
-import type { CountQuality } from '../../../base/model/count-quality.ts';
-import { pickLowestQuality } from '../../../base/model/count-quality.ts';
+import { type CountQuality, pickLowestQuality } from '../../../base/model/count-quality.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
@@ -78,10 +77,7 @@ const areManyShared = (pods: readonly Series['points'][]): boolean => {
 export const areCountersShared = (history: Sample | null): boolean =>
   areManyShared(groupByPod(listRequestSeries(history)).map(findBusiestPoints));
 
-/**
- * Appends a sample's points to those that are kept for each pod's busiest series. `pointsOfPods` lists the results for
- * the pods in this sample.
- */
+/** Appends a sample's points to those kept for each pod's busiest series. `pointsOfPods` has only the sample's pods. */
 const appendBusiestPoints = (before: MetricState['busiestPoints'], sample: Sample) => {
   const busiestPoints = { ...before };
   const pointsOfPods: Series['points'][] = [];

@@ -22,10 +22,7 @@ export const SERIES_ROLES = ['requests', 'failures', 'buckets', 'sums'] as const
 export type SeriesRole = (typeof SERIES_ROLES)[number];
 export type ListsByRole<Item> = Readonly<Record<SeriesRole, readonly Item[]>>;
 
-/**
- * Groups a sample's series into requests, failures, histogram buckets and latency sums. All buckets of a histogram
- * share one id, so each gets its bound and a space as a prefix.
- */
+/** Groups a sample's series by role. A histogram's buckets share one id, so each gets its bound as a prefix. */
 export const groupSeriesByRole = (sample: CounterSample): ListsByRole<Series> => {
   const requests = listRequestSeries(sample);
   if (sample.kind === 'counters') return { requests, failures: sample.failures, buckets: [], sums: [] };
@@ -59,9 +56,11 @@ interface DraftReading extends Pick<ScrapeReading, 'pod' | 'to'> {
 }
 
 interface RouteAndStatus {
-  /** It is '' if the series has no route label, and null if the series counts health probes or metrics scrapes. */
-  readonly route: string | null;
+  /** It is '' if the series has no route label. */
+  readonly route: string;
   readonly status: string | null;
+  /** True for the route of health probes or metrics scrapes. */
+  readonly isProbe: boolean;
 }
 
 /**
@@ -70,12 +69,22 @@ interface RouteAndStatus {
  */
 const readRouteAndStatus = (id: string, signals: Signals | undefined, namedRoutes: Set<string>): RouteAndStatus => {
   // Only `signals` say which labels hold the route and the status.
-  if (signals === undefined) return { route: '', status: null };
+  if (signals === undefined) return { route: '', status: null, isProbe: false };
   const labels = parseSeriesLabels(id);
   const route = readRouteFromLabels(labels, signals.routeLabels);
-  if (isPresetCheckEnabled(signals, 'exclude-probes') && isProbeRoute(route)) return { route: null, status: null };
-  if (namedRoutes.size < MAX_NAMED_ROUTES) namedRoutes.add(route);
-  return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: readResponseStatus(labels, signals) };
+  const isProbe = isPresetCheckEnabled(signals, 'exclude-probes') && isProbeRoute(route);
+  if (!isProbe && namedRoutes.size < MAX_NAMED_ROUTES) namedRoutes.add(route);
+  return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: readResponseStatus(labels, signals), isProbe };
+};
+
+/** Returns a `readRouteAndStatus` that parses each series' labels only once. */
+const createLabelReader = (signals: Signals | undefined, namedRoutes: Set<string>) => {
+  const labelsById = new Map<string, RouteAndStatus>();
+  return ({ seriesId }: Increment): RouteAndStatus => {
+    const labels = labelsById.get(seriesId) ?? readRouteAndStatus(seriesId, signals, namedRoutes);
+    labelsById.set(seriesId, labels);
+    return labels;
+  };
 };
 
 /** The labels that hold a gRPC code in the series of gRPC's middleware, OpenTelemetry, Istio and Linkerd. */
@@ -104,8 +113,19 @@ const readResponseStatus = (
   return isHttpStatusOrZero(status) ? status : null;
 };
 
-const addRouteCount = ({ counts }: DraftReading, countName: string, route: string, amount: number): void => {
+const addRouteCount = (counts: Record<string, number>, countName: string, route: string, amount: number): void => {
   counts[toCountKey(countName, route)] = (counts[toCountKey(countName, route)] ?? 0) + amount;
+};
+
+/** Removes requests from each of a route's counts that has them: the total, their status and the `failed` count. */
+export const removeFromRouteCounts = (
+  counts: Record<string, number>,
+  route: string,
+  { requests, status, failed }: { readonly requests: number; readonly status: string | null; readonly failed: number },
+): void => {
+  addRouteCount(counts, REQUESTS_KEY, route, -requests);
+  if (status !== null) addRouteCount(counts, status, route, -requests);
+  if (failed > 0) addRouteCount(counts, FAILED_KEY, route, -failed);
 };
 
 /**
@@ -123,7 +143,8 @@ const addSlowRequestCounts = (
   const buckets = [...bucketCounts]
     .map(([bound, fastRequests]) => ({ bound, slowRequests: Math.max(0, requests - fastRequests) }))
     .sort((a, b) => a.bound - b.bound);
-  for (const { bound, slowRequests } of buckets) addRouteCount(draft, toSlowCountKey(bound), route, slowRequests);
+  for (const { bound, slowRequests } of buckets)
+    addRouteCount(draft.counts, toSlowCountKey(bound), route, slowRequests);
   for (const [index, analysedBound] of latencyBounds.entries()) {
     // A histogram that is analysed at no bound is only compared by its mean.
     if (analysedBound === null) continue;
@@ -132,8 +153,8 @@ const addSlowRequestCounts = (
   }
 };
 
-/** Groups the increments of buckets under the key `TIME|HISTOGRAM`, and then by bound. */
-const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<string, ReadonlyMap<number, number>> => {
+/** Returns a lookup from an increment of a histogram's requests to its buckets' increases in that scrape, by bound. */
+const indexBucketIncrements = (increments: readonly Increment[]) => {
   const histograms = new Map<string, Map<number, number>>();
   for (const { seriesId, to, amount } of increments) {
     const { bound, histogramId } = parseBucketId(seriesId);
@@ -142,7 +163,20 @@ const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<st
     countsByBound.set(bound, amount);
     histograms.set(key, countsByBound);
   }
-  return histograms;
+  return ({ to, seriesId }: Increment): ReadonlyMap<number, number> => histograms.get(`${to}|${seriesId}`) ?? new Map();
+};
+
+/**
+ * Returns the draft of an increment's target and scrape, and adds it if it is new. A draft begins at the latest start
+ * of its increments, because that of a series which has just appeared may lie before the previous scrape.
+ */
+const openDraft = (drafts: Map<string, DraftReading>, { pod, from, to }: Increment, boundCount: number) => {
+  const key = `${to}|${pod}`;
+  const failures = new Array<number>(boundCount).fill(0);
+  const draft: DraftReading = drafts.get(key) ?? { pod, from, to, requests: 0, failures, counts: {}, rawRequests: 0 };
+  draft.from = Math.max(draft.from, from);
+  drafts.set(key, draft);
+  return draft;
 };
 
 /**
@@ -154,43 +188,31 @@ export const mergeIncrementsByScrape = (
   { isHistogram, latencyBounds, signals, listedRoutes }: ReadingOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly routes: readonly string[] } => {
   const drafts = new Map<string, DraftReading>();
-  const labelsById = new Map<string, RouteAndStatus>();
   const namedRoutes = new Set(listedRoutes);
-  /** Finds or creates the scrape that an increment belongs to. The series' `route` is null if it counts probes. */
-  const locate = ({ pod, from, to, seriesId }: Increment): RouteAndStatus & { readonly draft: DraftReading } => {
-    const key = `${to}|${pod}`;
-    const failures = latencyBounds.map(() => 0);
-    const draft = drafts.get(key) ?? { pod, from, to, requests: 0, failures, counts: {}, rawRequests: 0 };
-    // A series that has just appeared has no earlier scrape, so the scrape interval starts at the latest start among
-    // the target's series.
-    draft.from = Math.max(draft.from, from);
-    drafts.set(key, draft);
-    const labels = labelsById.get(seriesId) ?? readRouteAndStatus(seriesId, signals, namedRoutes);
-    labelsById.set(seriesId, labels);
-    return { draft, route: labels.route, status: labels.status };
-  };
-
-  const histograms = groupBucketIncrements(increments.buckets);
+  const readLabels = createLabelReader(signals, namedRoutes);
+  const getBucketCounts = indexBucketIncrements(increments.buckets);
   for (const increment of increments.requests) {
-    const { seriesId, to, amount } = increment;
-    const { draft, route, status } = locate(increment);
+    const { amount } = increment;
+    const draft = openDraft(drafts, increment, latencyBounds.length);
+    const { route, status, isProbe } = readLabels(increment);
     draft.rawRequests += amount;
-    if (route === null) continue;
+    if (isProbe) continue;
     draft.requests += amount;
-    addRouteCount(draft, REQUESTS_KEY, route, amount);
-    const bucketCounts = histograms.get(`${to}|${seriesId}`);
-    if (isHistogram) addSlowRequestCounts(draft, route, amount, bucketCounts ?? new Map(), latencyBounds);
-    else if (status !== null) addRouteCount(draft, status, route, amount);
+    addRouteCount(draft.counts, REQUESTS_KEY, route, amount);
+    if (isHistogram) addSlowRequestCounts(draft, route, amount, getBucketCounts(increment), latencyBounds);
+    else if (status !== null) addRouteCount(draft.counts, status, route, amount);
   }
   for (const increment of increments.failures) {
-    const { draft, route } = locate(increment);
-    if (route === null) continue;
+    const draft = openDraft(drafts, increment, latencyBounds.length);
+    const { route, isProbe } = readLabels(increment);
+    if (isProbe) continue;
     draft.failures[0] = (draft.failures[0] ?? 0) + increment.amount;
-    addRouteCount(draft, FAILED_KEY, route, increment.amount);
+    addRouteCount(draft.counts, FAILED_KEY, route, increment.amount);
   }
   for (const increment of increments.sums) {
-    const { draft, route } = locate(increment);
-    if (route !== null) addRouteCount(draft, LATENCY_SUM_KEY, route, increment.amount);
+    const draft = openDraft(drafts, increment, latencyBounds.length);
+    const { route, isProbe } = readLabels(increment);
+    if (!isProbe) addRouteCount(draft.counts, LATENCY_SUM_KEY, route, increment.amount);
   }
   return { readings: [...drafts.values()].sort((a, b) => a.to - b.to), routes: [...namedRoutes] };
 };

@@ -52,20 +52,20 @@ export const sumScrapeReadings = (readings: readonly ScrapeReading[]): RouteCoun
   addRouteCounts(readings.flatMap(({ counts, failures }) => [counts, toStreamCounts(failures)]));
 
 /**
- * Returns the whole rollout's counts of the version that is not under test. That is stable, until it is updated. Like
- * `sumScrapeReadings`, they include the failed or slow requests of each sequential test.
+ * Returns stable's failed or slow requests in one sequential test, on the scale of `counts`. Its latency counts start
+ * again when a pod is found sick, but the test's totals go on. Their failure ratio is then applied to the counts.
  */
-export const sumReferenceCounts = ({ counts, streams, sickPod, versionUnderTest }: MetricState): RouteCounts => {
-  if (versionUnderTest === 'stable') {
-    const canaryFailures = streams.map(({ total }) => total.canary.failures);
-    return { ...counts?.canary, ...toStreamCounts(canaryFailures) };
-  }
-  const stable = counts?.stable ?? {};
-  // Stable's latency counts start again when one of its pods is found sick, but the totals of the tests go on. Their
-  // failure ratio is then applied to the requests in the counts, so that both figures are on the same scale.
-  const countFailures = ({ total }: EvidenceStream): number =>
-    sickPod === undefined ? total.stable.failures : computeFailureRatio(total.stable) * countAllRequests(stable);
-  return { ...stable, ...toStreamCounts(streams.map(countFailures)) };
+const countStableFailures = ({ counts, sickPod }: MetricState, { total }: EvidenceStream): number =>
+  sickPod === undefined
+    ? total.stable.failures
+    : computeFailureRatio(total.stable) * countAllRequests(counts?.stable ?? {});
+
+/** Returns the whole rollout's counts of the version that is not under test, in the form of `sumScrapeReadings`. */
+export const sumReferenceCounts = (metric: MetricState): RouteCounts => {
+  const { counts, streams, versionUnderTest } = metric;
+  if (versionUnderTest === 'stable')
+    return { ...counts?.canary, ...toStreamCounts(streams.map(({ total }) => total.canary.failures)) };
+  return { ...counts?.stable, ...toStreamCounts(streams.map((stream) => countStableFailures(metric, stream))) };
 };
 
 /** Lists the recent scrapes of each scrape target of both versions. Targets without a selected scrape have none. */

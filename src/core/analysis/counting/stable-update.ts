@@ -10,10 +10,7 @@ import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { type EventRate, scoreHigherRate } from '../statistics/poisson.ts';
 import { getVersionUnderTest } from './metric-state.ts';
 
-/**
- * The period in which stable's pods are updated. Stable's series may still count requests to the old version until
- * `to`. A pod that appears after `from` runs the new version.
- */
+/** Stable's series may count the old version's requests until `to`. A pod that appears after `from` is updated. */
 export interface StableUpdateWindow {
   readonly from: Ms;
   readonly to: Ms;
@@ -34,26 +31,32 @@ const mayOldVersionFailMoreOften = ({ counts }: MetricState): boolean => {
 };
 
 /**
- * Returns the period in which stable's series may mix the old and the new version, or null if they cannot. The first
- * scrape after stable's update still contains the old version's last requests. If the release is a fix, their failures
- * would be blamed on the new version.
+ * True if the old version's last requests could make the new one look bad. If the canary had all traffic during the
+ * update, the old version only got the requests that bypass the route. Those matter only if it failed more often.
+ */
+const mayOldVersionBeBlamedOnNew = ({ plan }: Rollout, metric: MetricState): boolean =>
+  isStableUpdatedUnderTraffic(plan) || mayOldVersionFailMoreOften(metric);
+
+/** `route: replicas` and `route: selector` have no `return-some` stage, so any of their stages counts as the first. */
+const isFirstStageAfterUpdate = ({ stage, plan }: Rollout): boolean =>
+  hasStageFlag(stage, 'isFirstTrafficReturn') ||
+  !plan.capabilities.supportsAllTraffic ||
+  plan.target.selectors !== undefined;
+
+/**
+ * Returns the period whose scrapes must not be held against the updated stable, or null if all may be. The first scrape
+ * after stable's update still contains the old version's last requests, which ended before the next stage began.
  */
 export const findStableUpdateWindow = (
   rollout: Rollout,
   metric: MetricState,
   version: VersionRole,
 ): StableUpdateWindow | null => {
-  const { stage, plan } = rollout;
+  const { stage } = rollout;
   const { committedAt } = rollout.promotion;
   if (version !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
   // While the user's own deploy is awaited, stable may still run the old version, so the period has no end yet.
   if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
-  // If the canary had all traffic, only requests that bypass the route reached the old version during the update. They
-  // cannot make the new version look bad unless the old one failed more often.
-  if (!isStableUpdatedUnderTraffic(plan) && !mayOldVersionFailMoreOften(metric)) return null;
-  // `route: replicas` and `route: selector` have no `return-some` stage, so the current stage counts as the first.
-  const hasNoRouter = !plan.capabilities.supportsAllTraffic || plan.target.selectors !== undefined;
-  // Only the first stage after stable's update can see the old version's requests, which ended before that stage began.
-  const isFirstStageAfterUpdate = hasStageFlag(stage, 'isFirstTrafficReturn') || hasNoRouter;
-  return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;
+  if (!mayOldVersionBeBlamedOnNew(rollout, metric) || !isFirstStageAfterUpdate(rollout)) return null;
+  return { from: committedAt, to: stage.since };
 };

@@ -3,8 +3,7 @@
 import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { isCountingResponses } from '../../../base/model/planned-metric.ts';
+import { isCountingResponses, type PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -13,19 +12,28 @@ import { isWorker } from '../../../base/model/worker.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getLastScrapeTime } from './alignment.ts';
+import { estimateCanaryRequests, type WeightedStepTraffic } from './expected-requests.ts';
 import { countUnscrapedCanaryPods, getNewestScrapeTime } from './failed-scrapes.ts';
 import { listSeenPods } from './increments.ts';
 import { computeOverlapMs, groupByPod } from './intervals.ts';
 
+type Silence = TrafficCounts['silence'];
+
 const MAX_STORED_STEPS = 20;
-const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, expectedRequests: 0, answered: 0 };
-/**
- * The canary still counts as idle while it serves at most this share of its expected requests, which may be probes that
- * were not subtracted.
- */
+const NO_SILENCE: Silence = { ms: 0, expectedRequests: 0, answered: 0 };
+/** An idle canary may serve this share of its expected requests, which may be probes that were not subtracted. */
 const MAX_STRAY_REQUEST_SHARE = 0.03;
 
-/** Lists when each of a version's pods was first scraped. It is empty for a router's series, which name no pods. */
+/** Returns when a control or a disruption last replaced the canary's pods, or 0 if neither has. */
+const findCanaryReplacementTime = ({ rechecks, disruptions }: Rollout['analysis']): Ms => {
+  const controlEnd = rechecks?.findLast(({ control }) => control)?.control?.replacedAt ?? 0;
+  return Math.max(controlEnd, disruptions?.at(-1)?.startedAt ?? 0);
+};
+
+/**
+ * Lists when each of a version's pods was first scraped, except for the canary's replaced pods. It is empty for a
+ * router's series, which name no pods.
+ */
 export const listFirstPodScrapeTimes = (
   { plan, analysis }: Rollout,
   { cursors }: MetricState,
@@ -33,12 +41,8 @@ export const listFirstPodScrapeTimes = (
 ): readonly Ms[] => {
   const deployment = version === 'canary' ? plan.target.canaryDeployment : plan.target.deployment;
   const pods = listSeenPods(cursors, version).filter(({ name }) => name.startsWith(`${deployment}-`));
-  const firstScrapeTimes = pods.map(({ firstSeenAt }) => firstSeenAt);
-  // The canary's pods from before a control or a disruption are gone. The time 0 keeps all pods.
-  const controlEnd = analysis.rechecks?.findLast(({ control }) => control)?.control?.replacedAt ?? 0;
-  const disruptedAt = analysis.disruptions?.at(-1)?.startedAt ?? 0;
-  const podsReplacedAt = version === 'canary' ? Math.max(controlEnd, disruptedAt) : 0;
-  return firstScrapeTimes.filter((at) => at >= podsReplacedAt);
+  const since = version === 'canary' ? findCanaryReplacementTime(analysis) : 0;
+  return pods.map(({ firstSeenAt }) => firstSeenAt).filter((at) => at >= since);
 };
 
 /**
@@ -165,7 +169,7 @@ const MAX_STRAY_REQUESTS_PER_MINUTE = { pod: 120, sticky: 2 } as const;
 const MAX_STRAY_FRACTION = 0.5;
 
 /** True if the canary's requests in its silence are few enough to be strays, both for its weight and for the time. */
-const isCanaryStillIdle = ({ plan, observation }: Rollout, silence: TrafficCounts['silence']): boolean => {
+const isCanaryStillIdle = ({ plan, observation }: Rollout, silence: Silence): boolean => {
   const { pod, sticky } = MAX_STRAY_REQUESTS_PER_MINUTE;
   // A canary without a ready pod gets the allowance of one pod.
   const podCount = Math.max(1, observation?.canary?.ready ?? 0);
@@ -196,21 +200,14 @@ const addToStepTotals = (steps: TrafficCounts['countsByStep'], added: StepTraffi
   return [...steps.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS);
 };
 
-/**
- * Extends the time in which the canary has served no users, or ends it if the canary has answered enough. At a weight
- * of 0.1, 90 requests to stable mean that the canary should have had 10.
- */
-const extendSilence = (
-  rollout: Rollout,
-  before: TrafficCounts['silence'],
-  { ms, canary, stable }: StepTraffic,
-  weight: number,
-): TrafficCounts['silence'] => {
+/** Extends the time in which the canary has served no users, or ends it if the canary has answered enough. */
+const extendSilence = (rollout: Rollout, before: Silence, added: WeightedStepTraffic): Silence => {
+  const { ms, canary, stable } = added;
   // A queue is often empty between two batches, and a worker's silence says nothing then.
   const isQueueEmpty = isWorker(rollout.plan) && stable === 0;
   const silence = {
     ms: before.ms + (isQueueEmpty ? 0 : ms),
-    expectedRequests: before.expectedRequests + (stable * weight) / (1 - weight),
+    expectedRequests: before.expectedRequests + estimateCanaryRequests(added),
     answered: before.answered + canary,
   };
   return isCanaryStillIdle(rollout, silence) ? silence : NO_SILENCE;
@@ -242,24 +239,27 @@ const listCompleteCountStarts = (rollout: Rollout, spec: PlannedCounter, metric:
   return listFirstPodScrapeTimes(rollout, metric, 'canary').map((at) => at + ignoreFirstMs);
 };
 
-/**
- * Returns the time range that both versions' scrapes cover and that was not counted yet, or null to wait for more
- * scrapes. The time before `from` is never counted, so an empty range skips all time up to `to`.
- */
-const findRangeToCount = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): { from: Ms; to: Ms } | null => {
+/** Returns the time range that both versions' scrapes cover and that was not counted yet, or null to wait for more. */
+const findUncountedRange = (metric: MetricState, scrapeMs: Ms): { from: Ms; to: Ms } | null => {
   const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   if (canary[0] === undefined || stable[0] === undefined) return null;
-  // For a vendor that reports in time buckets, each bucket is a scrape.
-  const scrapeMs = spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs;
   const from = Math.max(metric.traffic?.countedUntil ?? 0, canary[0].from, stable[0].from);
   const to = Math.min(getTimeAllTargetsWereScraped(canary, scrapeMs), getTimeAllTargetsWereScraped(stable, scrapeMs));
   if (to <= from) return null;
   // The first range waits for a whole scrape interval, before which some of stable's pods have no counts yet.
   const isFirstRange = metric.traffic === undefined;
-  if (isFirstRange && getNewestScrapeTime(metric) < from + scrapeMs) return null;
-  // The time in which a pod's scrapes fail is left out for both versions.
-  if (countUnscrapedCanaryPods(rollout, metric, FAILED_SCRAPE_INTERVALS * scrapeMs) > 0) return { from: to, to };
-  return { from: Math.max(from, ...listCompleteCountStarts(rollout, spec, metric)), to };
+  return isFirstRange && getNewestScrapeTime(metric) < from + scrapeMs ? null : { from, to };
+};
+
+/** Returns the part of the uncounted range in which the canary's counts are complete. The rest is never counted. */
+const findRangeToCount = (rollout: Rollout, spec: PlannedCounter, metric: MetricState): { from: Ms; to: Ms } | null => {
+  // For a vendor that reports in time buckets, each bucket is a scrape.
+  const scrapeMs = spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs;
+  const range = findUncountedRange(metric, scrapeMs);
+  if (range === null) return null;
+  const areScrapesFailing = countUnscrapedCanaryPods(rollout, metric, FAILED_SCRAPE_INTERVALS * scrapeMs) > 0;
+  if (areScrapesFailing) return { from: range.to, to: range.to };
+  return { from: Math.max(range.from, ...listCompleteCountStarts(rollout, spec, metric)), to: range.to };
 };
 
 /**
@@ -284,7 +284,7 @@ export const countStepTraffic = (rollout: Rollout, spec: PlannedCounter, metric:
       stable: estimateRequestsInTimeRange(rollout, stable, 'stable', slice, periods),
       canaryPodMs: sumCanaryPodMs(rollout, canary, slice),
     };
-    const silence = extendSilence(rollout, traffic.silence, added, slice.weight);
+    const silence = extendSilence(rollout, traffic.silence, { ...added, weight: slice.weight });
     traffic = { ...traffic, countsByStep: addToStepTotals(traffic.countsByStep, added), silence };
   }
   return { ...metric, traffic: { ...traffic, countedUntil: range.to } };

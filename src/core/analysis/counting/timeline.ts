@@ -7,7 +7,7 @@ import { mergeRoutes, type ScrapeReading } from '../../../base/model/readings.ts
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { addToTimeline, type MetricTimeline } from '../../../base/model/timeline.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { withAssumedProbesAsUsers } from './assumed-probes.ts';
+import { withAssumedProbesAsUsers, withAssumedProbesInTotals } from './assumed-probes.ts';
 
 /** Prometheus's default scrape interval: https://prometheus.io/docs/prometheus/latest/configuration/configuration/ */
 const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 60_000;
@@ -54,10 +54,8 @@ export const addScrapesToTimeline = (
   // The first increase after a scrape outage spans the whole outage, which must remain a gap in the chart.
   const maxIntervalMs =
     spec.provider?.bucketMs ?? Math.max(DEFAULT_SCRAPE_INTERVAL_MS, 2 * plan.timings.counterIntervalMs);
-  // Like every reported rate, the chart keeps the assumed probes unless the version has no users. `'counted'` restores
-  // them only in `requests` and `failures`. That is enough for latency too, because its sum never lost them.
-  const shownReadings =
-    step[version].requests === 0 ? readings : readings.map((reading) => withAssumedProbesAsUsers(reading, 'counted'));
+  // Like every reported rate, the chart keeps the assumed probes unless the version has no users.
+  const shownReadings = step[version].requests === 0 ? readings : readings.map(withAssumedProbesInTotals);
   const periods = shownReadings.map((reading) => ({
     from: Math.min(reading.to - MIN_PERIOD_MS, Math.max(reading.from, reading.to - maxIntervalMs)),
     to: reading.to,

@@ -35,11 +35,7 @@ export const updateObservedTrafficShare = (metric: MetricState, gaps: readonly C
   };
 };
 
-/**
- * Adds one version's requests at the verified weight to the pending share. For the canary it also counts the scrapes,
- * and those in a row without a request. Pods are scraped at different moments, so scrapes are counted per pod and not
- * by distinct timestamps.
- */
+/** Adds one version's requests at the verified weight to the pending share, and for the canary its scrapes too. */
 export const recordRequestsForTrafficShare = (
   metric: MetricState,
   version: VersionRole,
@@ -53,16 +49,18 @@ export const recordRequestsForTrafficShare = (
   durationMs[version] += computeMeanScrapedMsPerPod(scrapes, scrapedPodCount);
   const pendingShare = { ...before, [version]: before[version] + requests, durationMs };
   if (version === 'stable' || scrapes.length === 0) return { ...metric, pendingShare };
-
-  const scrapesPerPod = countScrapesPerPod(scrapes, providerScrapeMs);
-  return {
-    ...metric,
-    // The share rests on as many scrapes as the most often scraped pod has had.
-    pendingShare: { ...pendingShare, scrapes: before.scrapes + Math.max(...scrapesPerPod) },
-    // The canary has only been idle for as many scrapes as every one of its pods has had.
-    idleScrapes: requests > 0 ? 0 : metric.idleScrapes + Math.min(...scrapesPerPod),
-  };
+  return addCanaryScrapes({ ...metric, pendingShare }, countScrapesPerPod(scrapes, providerScrapeMs), requests);
 };
+
+/**
+ * Counts the canary's scrapes, and those in a row without a request. The share rests on as many scrapes as the most
+ * often scraped pod has had. The canary has only been idle for as many as every one of its pods has had.
+ */
+const addCanaryScrapes = (metric: MetricState, scrapesPerPod: readonly number[], requests: number): MetricState => ({
+  ...metric,
+  pendingShare: { ...metric.pendingShare, scrapes: metric.pendingShare.scrapes + Math.max(...scrapesPerPod) },
+  idleScrapes: requests > 0 ? 0 : metric.idleScrapes + Math.min(...scrapesPerPod),
+});
 
 interface ShareTimings {
   /** Only scrapes that began after the router confirmed the weight count. It is null until then. */

@@ -2,45 +2,49 @@
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import type { ScrapeReading } from '../../../base/model/readings.ts';
-import { sumMatchingCounts } from '../../../base/model/readings.ts';
+import { type ScrapeReading, sumMatchingCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { PROBES_PER_POD_PER_SECOND } from '../../../base/model/trickle.ts';
 import { isAbandonedStatus, isClientError } from '../../../base/promql/statuses.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { withAssumedProbesAsUsers } from './assumed-probes.ts';
+import { withAssumedProbesInTotals } from './assumed-probes.ts';
 import { measureTimeSpan } from './intervals.ts';
 
 /** The canary answers once this many of its requests have succeeded. */
 export const MIN_TRICKLE_SUCCESSES = 6;
 
 /**
- * Sums the scrapes' requests, including their assumed probes. `probes` is the number that may have been probes.
- * `successes` leaves out the failures and one group of statuses. With the `client-errors` check, these are 3xx, 4xx and
- * their gRPC equivalents, but not HTTP client aborts. Without it, they are the requests whose client gave up.
+ * Counts the responses that are not successes, although the error rate may take them for such. With the `client-errors`
+ * check, these are 3xx, 4xx and their gRPC equivalents. HTTP client aborts are then left to the preset's error rate.
+ * Without that check, a status such as 404 is accepted, so only the requests whose client gave up count.
  */
+const countUnsuccessfulStatuses = ({ signals }: PlannedCounter, { counts }: ScrapeReading): number =>
+  sumMatchingCounts(counts, isPresetCheckEnabled(signals, 'client-errors') ? isClientError : isAbandonedStatus);
+
+/** Without `signals` no probes were subtracted, so a pod's scrape is taken to hold the usual number. */
+const estimateProbes = ({ signals }: PlannedCounter, scrape: ScrapeReading, assumedProbes: number): number =>
+  signals === undefined && scrape.pod !== null
+    ? (PROBES_PER_POD_PER_SECOND * (scrape.to - scrape.from)) / 1_000
+    : assumedProbes;
+
+/** Sums the scrapes' responses, including their assumed probes. `probes` is the number that may have been probes. */
 export const sumSuccesses = (spec: PlannedCounter, scrapes: readonly ScrapeReading[]) => {
-  const isUnsuccessful = isPresetCheckEnabled(spec.signals, 'client-errors') ? isClientError : isAbandonedStatus;
   const sum = { requests: 0, failures: 0, successes: 0, probes: 0 };
   for (const scrape of scrapes) {
-    // `'counted'` leaves the counts by status as they are. Probes are successes, so no unsuccessful status lacks any.
-    const { requests, failures, counts, pod, from, to } = withAssumedProbesAsUsers(scrape, 'counted');
+    const { requests, failures } = withAssumedProbesInTotals(scrape);
     // A latency metric's failures are only slow.
     const failed = spec.kind === 'counted' ? (failures[0] ?? 0) : 0;
     sum.requests += requests;
     sum.failures += failed;
-    sum.successes += Math.max(0, requests - failed - sumMatchingCounts(counts, isUnsuccessful));
-    // Without `signals` no probes were subtracted, so a pod is taken to get the usual number.
-    const mayHoldAllProbes = spec.signals === undefined && pod !== null;
-    const assumedProbes = requests - scrape.requests;
-    sum.probes += mayHoldAllProbes ? (PROBES_PER_POD_PER_SECOND * (to - from)) / 1_000 : assumedProbes;
+    sum.successes += Math.max(0, requests - failed - countUnsuccessfulStatuses(spec, scrape));
+    sum.probes += estimateProbes(spec, scrape, requests - scrape.requests);
   }
   return sum;
 };
 
 /** The responses of the canary or a control since a given time. */
-interface TrickleCounts {
+export interface TrickleCounts {
   readonly requests: number;
   readonly failures: number;
   /** `successes` leaves out those that may have been probes, and `withProbes` keeps them. */

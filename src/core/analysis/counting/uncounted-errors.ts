@@ -46,10 +46,10 @@ export const trackUncountedServerErrors = (
   if (spec.kind !== 'counted' || spec.origin !== 'counters' || spec.source === 'vendor') return metric;
   if (firstTrafficAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
   const since = firstTrafficAt + rollout.plan.analysis.ignoreFirstMs;
-  const isExcluded = buildExcludedFailureSeriesFilter(spec, getSample);
+  const selectSeries = chooseErrorSelection(spec, getSample);
   const none = { errors: 0, countedFailures: 0, until: since };
   const updateVersion = (version: VersionRole): UncountedErrors =>
-    addUncountedErrors(metric.uncountedErrors?.[version] ?? none, getSample(version), isExcluded);
+    addUncountedErrors(metric.uncountedErrors?.[version] ?? none, getSample(version), selectSeries);
   const uncountedErrors = { canary: updateVersion('canary'), stable: updateVersion('stable') };
   const hasNoErrors = uncountedErrors.canary.errors + uncountedErrors.stable.errors === 0;
   if (hasNoErrors) return metric;
@@ -57,44 +57,54 @@ export const trackUncountedServerErrors = (
   return isCovered ? metric : { ...metric, uncountedErrors };
 };
 
-type SeriesFilter = (series: Series) => boolean;
+/** Picks the series whose increases are added to `errors` and to `countedFailures`. */
+type ErrorSelection = (
+  sample: Extract<Sample, { kind: 'counters' }>,
+) => Record<'errors' | 'countedFailures', readonly Series[]>;
 
 const isServerErrorSeries = ({ id }: Series): boolean =>
   [...parseSeriesLabels(id)].some((label) => isServerError(...label));
 
-/**
- * Adds one version's 5xx responses that the `failures` selector did not count. `isExcluded` is null if `failures` uses
- * a different metric than `requests`. Their series cannot be matched then, so `errors` gets all 5xx responses, and
- * `countedFailures` gets the selector's own count, which the verdict subtracts.
- */
+/** Adds the increases of one version's selected series since the last poll. */
 const addUncountedErrors = (
   before: UncountedErrors,
   sample: Sample | undefined,
-  isExcluded: SeriesFilter | null,
+  selectSeries: ErrorSelection,
 ): UncountedErrors => {
   if (sample?.kind !== 'counters') return before;
   const podStarts = findFirstScrapeByPod(sample.requests);
   const sumIncreases = (seriesList: readonly Series[]): number =>
     sumBy(seriesList, (series) => computeIncreaseSince(series, before.until, podStarts.get(series.pod)));
-  const errorSeries = sample.requests.filter(isServerErrorSeries);
-  const until = Math.max(before.until, getLastPointTime(sample.requests));
-  if (isExcluded === null) {
-    const countedFailures = before.countedFailures + sumIncreases(sample.failures);
-    return { errors: before.errors + sumIncreases(errorSeries), countedFailures, until };
-  }
-  const countedIds = new Set(sample.failures.map(({ id }) => id));
-  const uncountedSeries = errorSeries.filter((series) => !countedIds.has(series.id) && !isExcluded(series));
-  return { errors: before.errors + sumIncreases(uncountedSeries), countedFailures: before.countedFailures, until };
+  const { errors, countedFailures } = selectSeries(sample);
+  return {
+    errors: before.errors + sumIncreases(errors),
+    countedFailures: before.countedFailures + sumIncreases(countedFailures),
+    until: Math.max(before.until, getLastPointTime(sample.requests)),
+  };
 };
 
 /**
- * Returns a predicate for the series that the `failures` selector excludes on purpose, or null if `failures` and
- * `requests` use different metrics. A matcher is deliberate if it is negative, like `code!="503"`, or if it narrows
- * down a selection by status, like `route="/pay"` beside `code=~"5.."`.
+ * If `failures` and `requests` use the same metric, selects the 5xx series that `failures` neither counts nor excludes
+ * on purpose. Otherwise their series cannot be matched, so it selects all 5xx and the failures, which the verdict
+ * subtracts from them.
  */
-const buildExcludedFailureSeriesFilter = (spec: PlannedErrors, getSample: SampleLookup): SeriesFilter | null => {
+const chooseErrorSelection = (spec: PlannedErrors, getSample: SampleLookup): ErrorSelection => {
   const [requests, failures] = [parseFirstSelector(spec.requests), parseFirstSelector(spec.failures)];
-  if (failures === undefined || failures.metric !== requests?.metric) return null;
+  if (failures === undefined || failures.metric !== requests?.metric)
+    return (sample) => ({ errors: sample.requests.filter(isServerErrorSeries), countedFailures: sample.failures });
+  const isExcluded = buildExclusionFilter(failures, getSample);
+  return (sample) => {
+    const countedIds = new Set(sample.failures.map(({ id }) => id));
+    const isUncounted = (series: Series): boolean => !countedIds.has(series.id) && !isExcluded(series);
+    return { errors: sample.requests.filter(isServerErrorSeries).filter(isUncounted), countedFailures: [] };
+  };
+};
+
+/**
+ * Returns a predicate for the series that the `failures` selector excludes on purpose. A matcher is deliberate if it is
+ * negative, like `code!="503"`, or if it narrows down a selection by status, like `route="/pay"` beside `code=~"5.."`.
+ */
+const buildExclusionFilter = (failures: SelectorExpression, getSample: SampleLookup): ((series: Series) => boolean) => {
   const requestSeries = [getSample('canary'), getSample('stable')].flatMap(listRequestSeries);
   const selectsByStatus = failures.matchers.some((matcher) => classifyStatusMatcher(matcher) === 'failures');
   const deliberateMatchers = failures.matchers.filter((matcher) => {
@@ -109,7 +119,6 @@ const buildExcludedFailureSeriesFilter = (spec: PlannedErrors, getSample: Sample
   return ({ id }) => deliberateMatchers.some(({ label, matches }) => !matches(parseSeriesLabels(id).get(label) ?? ''));
 };
 
-/** Returns the time of each pod's first point. */
 const findFirstScrapeByPod = (seriesList: readonly Series[]): ReadonlyMap<string | null, Ms> => {
   const podStarts = new Map<string | null, Ms>();
   for (const { pod, points } of seriesList)
