@@ -154,7 +154,8 @@ const buildUserReadings = (
   // Only a limited number of routes are counted by name. The list begins with stable's busiest, and grows in each poll.
   const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
   const merged = mergeIncrementsByScrape(increments, { isHistogram, latencyBounds, signals, listedRoutes });
-  const loadOptions = { version, signals, isHistogram, generatedRequests, series: listRequestSeries(sample) };
+  const [series, failureSeries] = [listRequestSeries(sample), sample.kind === 'counters' ? sample.failures : []];
+  const loadOptions = { version, signals, isHistogram, generatedRequests, series, failureSeries };
   const withoutLoad = withoutGeneratedLoad(merged.readings, cursors, loadOptions);
   return { ...withoutProbeRequests(withoutLoad.readings, withoutLoad.cursors, options), listedRoutes: merged.routes };
 };

@@ -5,9 +5,9 @@ import { FAILED_KEY, parseCountKey, REQUESTS_KEY } from '../../../base/model/cou
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { GeneratedRequest } from '../../../base/model/load.ts';
 import { getRouteCount, listCountedRoutes, type ScrapeReading } from '../../../base/model/readings.ts';
-import type { Series } from '../../../base/model/sample.ts';
+import { parseSeriesLabels, type Series } from '../../../base/model/sample.ts';
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
-import { isHttpStatusOrZero } from '../../../base/promql/statuses.ts';
+import { isHttpStatusOrZero, isStatusLabel } from '../../../base/promql/statuses.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import type { Cursors } from './increments.ts';
@@ -18,8 +18,9 @@ import { removeFromRouteCounts } from './scrape-counts.ts';
 interface GeneratedLoadOptions {
   readonly version: VersionRole;
   readonly generatedRequests: readonly GeneratedRequest[];
-  /** The raw series of the request counter. */
+  /** The raw series that the `requests` and `failures` selectors match. */
   readonly series: readonly Series[];
+  readonly failureSeries: readonly Series[];
   readonly isHistogram: boolean;
   readonly signals?: Signals | undefined;
 }
@@ -80,17 +81,33 @@ const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly st
 };
 
 interface GeneratedResponse extends Pick<GeneratedRequest, 'path' | 'status'> {
-  /** True if the metric's `failures` selector is taken to count this status. */
   readonly isFailure: boolean;
 }
 
+/** A 503 may be counted as `503` or as `5xx`. */
+const listStatusNames = (status: number): readonly string[] => [String(status), `${String(status)[0]}xx`];
+
+const hasStatus = ({ id }: Series, names: readonly string[]): boolean =>
+  [...parseSeriesLabels(id)].some(([label, value]) => isStatusLabel(label) && names.includes(value.toLowerCase()));
+
 /**
- * Returns how many of a route's requests had this response, and the status under which they are counted, if any. A 503
- * is looked for under `503`, and then under `5xx`. Counts without any status only tell failures from successes.
+ * True for a 5xx, and for a 3xx or 4xx if the `failures` selector matches all of the pod's series with that status. If
+ * it matches only some, the request may be in another one, and subtracting a failure would hide that of a user.
+ */
+const isCountedAsFailure = ({ pod, status }: GeneratedRequest, options: GeneratedLoadOptions): boolean => {
+  if (status >= 500) return true;
+  if (status < 300) return false;
+  const withStatus = options.series.filter((each) => each.pod === pod && hasStatus(each, listStatusNames(status)));
+  return withStatus.length > 0 && withStatus.every(({ id }) => options.failureSeries.some((each) => each.id === id));
+};
+
+/**
+ * Returns how many of a route's requests had this response, and the status under which they are counted, if any. Counts
+ * without any status only tell failures from successes.
  */
 const findMatchingRequests = ({ counts }: ScrapeReading, route: string, { status, isFailure }: GeneratedResponse) => {
   const getCount = (countName: string): number => getRouteCount(counts, countName, route);
-  const countedStatus = [String(status), `${String(status)[0]}xx`].find((countName) => getCount(countName) > 0);
+  const countedStatus = listStatusNames(status).find((countName) => getCount(countName) > 0);
   if (countedStatus !== undefined) return { count: getCount(countedStatus), status: countedStatus };
   const hasStatuses = Object.keys(counts).some((key) => isHttpStatusOrZero(parseCountKey(key)[0]));
   if (hasStatuses) return { count: 0, status: null };
@@ -154,8 +171,9 @@ const subtractFromRoutes = (
 const subtractGeneratedLoadFromScrape = (
   reading: ScrapeReading,
   memory: PollMemory,
-  { version, generatedRequests, isHistogram, signals }: GeneratedLoadOptions,
+  options: GeneratedLoadOptions,
 ): ScrapeReading => {
+  const { version, generatedRequests, isHistogram, signals } = options;
   // A reading already lacks the probe routes if a label identifies them.
   const areProbeRoutesDropped = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
   const podRequests = generatedRequests.filter(
@@ -170,7 +188,7 @@ const subtractGeneratedLoadFromScrape = (
     const since = Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS);
     const newRequests = sent.filter(({ at }) => at > since && at <= reading.to + CLOCK_SKEW_MS);
     const backlog = memory.getAmount(key) ?? 0;
-    const response = { ...example, isFailure: example.status >= 500 };
+    const response = { ...example, isFailure: isCountedAsFailure(example, options) };
     const subtracted = subtractFromRoutes(rest, backlog + newRequests.length, response, isHistogram);
     rest = subtracted.rest;
     // Only requests near the scrape are carried over. Any other that was not found would later take a user's place.
