@@ -2,6 +2,7 @@
 
 import type { MetricVerdict } from '../../../base/model/metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
+import { buildVerdict } from './answer.ts';
 import { canFailRollout, isExcused, scoreMetric } from './metric-score.ts';
 import type { AnalysisContext, MetricInput, ScoredMetric } from './scored-metric.ts';
 import {
@@ -37,30 +38,41 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
   return scoredMetrics.map((metric) => judgeMetric(metric, metric.spec.dryRun ? [metric] : decidingMetrics, context));
 };
 
-/**
- * Returns a metric's verdict by the first rule that applies: failures, then holds, then a pass. `group` holds the
- * metrics whose scores are combined, including this one. Only one of them gets the verdict of their combined score.
- */
-const judgeMetric = (metric: ScoredMetric, group: readonly ScoredMetric[], context: AnalysisContext): MetricVerdict => {
-  const lacksUsableBucket = metric.streams.length === 0 && metric.spec.kind === 'latency';
-  if (lacksUsableBucket) return NOT_ANALYSED_VERDICT;
-  const { rollbackOdds, holdOdds } = context.analysis;
-  const rollback = combineScores(group, 'rollbackScore');
-  const hold = combineScores(group, 'evidenceScore');
-  const isGroupFailing = rollback.score >= rollbackOdds;
-  // The weight is held for the combined score, or else for the first metric that needs more time.
-  const suspect = hold.score >= holdOdds ? hold.strongest : group.find((each) => isUndecided(each, holdOdds));
+/** A metric and those whose scores are combined with its own. Only one gets the verdict of the combined score. */
+type Group = readonly ScoredMetric[];
 
-  // A failing group has its reason in the strongest metric, so the others report neither slow pods nor a suspect score.
+/** Returns a metric's verdict by the first rule that applies: failures, then holds, then a pass. */
+const judgeMetric = (metric: ScoredMetric, group: Group, context: AnalysisContext): MetricVerdict => {
+  const lacksUsableBucket = metric.streams.length === 0 && metric.spec.kind === 'latency';
+  if (lacksUsableBucket) return buildVerdict('ignored', NO_USABLE_BUCKET_TEXT);
+  const rollback = combineScores(group, 'rollbackScore');
+  const isGroupFailing = rollback.score >= context.analysis.rollbackOdds;
   if (isGroupFailing && metric === rollback.strongest) return buildFailedVerdict(metric, rollback, context);
   if (metric.obviousFailureStart) return buildObviousFailureVerdict(metric, metric.obviousFailureStart, context);
-  if (!isGroupFailing && haveNewPodsStayedSlow(metric)) return buildSlowPodsVerdict(metric, context);
-  if (!context.hasReachedMaxHold) {
-    if (metric.sharedCeilingStream) return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
-    if (!isGroupFailing && metric === suspect) return buildHeldVerdict(metric, hold, context);
-  }
+  // A failing group has its reason in the strongest metric, so the others report neither slow pods nor a suspect score.
+  const finding = isGroupFailing ? holdForSharedCeiling(metric, context) : findWeakerFinding(metric, group, context);
   const otherMetricCount = group.length - 1;
-  return buildPassOrPendingVerdict(metric, otherMetricCount, context);
+  return finding ?? buildPassOrPendingVerdict(metric, otherMetricCount, context);
+};
+
+/** In a group that is below the rollback threshold, fails a metric for slow pods, holds it, or returns null. */
+const findWeakerFinding = (metric: ScoredMetric, group: Group, context: AnalysisContext): MetricVerdict | null => {
+  if (haveNewPodsStayedSlow(metric)) return buildSlowPodsVerdict(metric, context);
+  return holdForSharedCeiling(metric, context) ?? holdIfSuspect(metric, group, context);
+};
+
+const holdForSharedCeiling = (metric: ScoredMetric, context: AnalysisContext): MetricVerdict | null => {
+  if (context.hasReachedMaxHold || !metric.sharedCeilingStream) return null;
+  return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
+};
+
+/** Holds one metric of a group: the strongest if the combined score is suspect, or else the first undecided one. */
+const holdIfSuspect = (metric: ScoredMetric, group: Group, context: AnalysisContext): MetricVerdict | null => {
+  if (context.hasReachedMaxHold) return null;
+  const { holdOdds } = context.analysis;
+  const combined = combineScores(group, 'evidenceScore');
+  const suspect = combined.score >= holdOdds ? combined.strongest : group.find((each) => isUndecided(each, holdOdds));
+  return metric === suspect ? buildHeldVerdict(metric, combined, context) : null;
 };
 
 /** The weights of a group add up to at most 1, so a weighted sum is a mean. A dry-run metric is alone in its group. */
@@ -68,7 +80,7 @@ const getWeightInGroup = ({ spec, calibration }: ScoredMetric): number =>
   spec.dryRun ? 1 : calibration.evidenceWeight;
 
 /** Returns the weighted mean of one of the metrics' scores, and the metric that contributes the most to it. */
-const combineScores = (group: readonly ScoredMetric[], scoreName: 'rollbackScore' | 'evidenceScore') => {
+const combineScores = (group: Group, scoreName: 'rollbackScore' | 'evidenceScore') => {
   const getContribution = (metric: ScoredMetric): number => getWeightInGroup(metric) * metric[scoreName];
   const [strongest] = group.toSorted((a, b) => getContribution(b) - getContribution(a));
   return { score: sumBy(group, getContribution), strongest, isCombined: group.length > 1 };
@@ -87,9 +99,5 @@ const haveNewPodsStayedSlow = ({ newPods, slowdown, assessment }: ScoredMetric):
   canFailRollout(assessment) &&
   (newPods?.repeatedSlowdown !== undefined || (newPods?.areSlow === true && slowdown?.kind === 'lasting'));
 
-const NOT_ANALYSED_VERDICT: MetricVerdict = {
-  kind: 'ignored',
-  evidenceScore: null,
-  explanation:
-    "not analysed, because no histogram bucket separates fast from slow requests in stable's history. Set `bound`",
-};
+const NO_USABLE_BUCKET_TEXT =
+  "not analysed, because no histogram bucket separates fast from slow requests in stable's history. Set `bound`";

@@ -53,36 +53,43 @@ const describePeriod = (sinceStep: number, firstStep: number, context: AnalysisC
   return isOnlyCountedStep ? '' : ` since step ${sinceStep + 1}`;
 };
 
-/**
- * Returns the counts that a verdict shows, and the phrase that follows their rates. With the test `start` of a later
- * step, they begin at that step. With the first test or null, they cover all counted steps. The longest phrase is
- * ` since step 3 without each pod's first 30s (stable measured earlier)`.
- */
+const describeIgnoredTime = ({ analysis: { ignoreFirstMs } }: AnalysisContext): string =>
+  ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(ignoreFirstMs)}` : '';
+
+interface ShownCounts {
+  readonly counts: CountsByVersion;
+  /** Follows the rates. The longest is ` since step 3 without each pod's first 30s (stable measured earlier)`. */
+  readonly periodText: string;
+}
+
+/** Stands in for the counts since a step if the totals at its start were not recorded. */
+const showWholeTotals = ({ total }: EvidenceStream, context: AnalysisContext): ShownCounts => ({
+  counts: toReportedCountsByVersion(total),
+  periodText: `${getShownStep(context) > 0 ? ' over all steps' : ''}${describeIgnoredTime(context)}`,
+});
+
+/** If the reference had no traffic in the shown steps, as at a weight of 100%, shows its counts from `allSteps`. */
+const fillIdleReference = (shown: ShownCounts, allSteps: CountsByVersion, reference: VersionRole): ShownCounts => {
+  if (shown.counts[reference].requests > 0) return shown;
+  const counts = { ...shown.counts, [reference]: allSteps[reference] };
+  return { counts, periodText: `${shown.periodText} (${reference} measured earlier)` };
+};
+
+/** Returns the counts from the step of the test `start` on. With the first test or null, they cover all steps. */
 export const selectShownCounts = (
   stream: EvidenceStream,
   start: EvidenceStart | null,
   context: AnalysisContext,
-): { readonly counts: CountsByVersion; readonly periodText: string } => {
-  const { ignoreFirstMs } = context.analysis;
-  const warmUpNote = ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(ignoreFirstMs)}` : '';
-  const currentStep = getShownStep(context);
-  const firstStep = findFirstCountedStep(stream, currentStep);
+): ShownCounts => {
+  const firstStep = findFirstCountedStep(stream, getShownStep(context));
   const coversAllSteps = start === null || start === stream.evidence.starts[0];
   const sinceStep = coversAllSteps ? firstStep : start.startStep;
-
   const counts = countRequestsSinceStep(stream, sinceStep);
-  const total = toReportedCountsByVersion(stream.total);
-  // If the totals at the start of that step were not recorded, only the whole totals can be shown.
-  if (counts === null) return { counts: total, periodText: `${currentStep > 0 ? ' over all steps' : ''}${warmUpNote}` };
-
-  const periodText = `${describePeriod(sinceStep, firstStep, context)}${warmUpNote}`;
-  const reference = getOtherVersion(context.versionUnderTest);
-  const needsEarlierReference = sinceStep !== firstStep && counts[reference].requests <= 0;
-  if (!needsEarlierReference) return { counts, periodText };
-  // The reference had no traffic in that period, as at a weight of 100%, so its counts from all steps are shown.
-  const allSteps = countRequestsSinceStep(stream, firstStep) ?? total;
-  const withEarlierReference = { ...counts, [reference]: allSteps[reference] };
-  return { counts: withEarlierReference, periodText: `${periodText} (${reference} measured earlier)` };
+  if (counts === null) return showWholeTotals(stream, context);
+  const periodText = `${describePeriod(sinceStep, firstStep, context)}${describeIgnoredTime(context)}`;
+  if (sinceStep === firstStep) return { counts, periodText };
+  const allSteps = countRequestsSinceStep(stream, firstStep) ?? toReportedCountsByVersion(stream.total);
+  return fillIdleReference({ counts, periodText }, allSteps, getOtherVersion(context.versionUnderTest));
 };
 
 /**

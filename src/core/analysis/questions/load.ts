@@ -30,7 +30,7 @@ import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
 import { countScoreOnlyIf } from './rate-score.ts';
 import { addLatencyRound, computeLoadMeans, findLoadSlowdown, type LoadMeans } from './speed/load-latency.ts';
 import { computeMinIncrease } from './speed/mean-latency.ts';
-import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
+import { formatFailureRates, formatScoreAndThreshold } from './verdict-text.ts';
 
 /** A body has shrunk if it is under a quarter of stable's median size, and is either empty or over 64 bytes smaller. */
 const SHRUNK_BODY = { factor: 4, bytes: 64 } as const;
@@ -49,15 +49,9 @@ const SIGNAL_TESTS: Readonly<Record<CountedSignal, { readonly tolerance: number;
   errors: { tolerance: 1.1, perRound: 2 },
   size: { tolerance: 1.5, perRound: 3 },
 };
-/**
- * A separate test starts at each of the first few steps, to detect faults that begin late. More tests would bloat the
- * saved state.
- */
+/** A test starts at each of this many steps, to detect faults that begin late. More would bloat the saved state. */
 const MAX_STEP_TESTS = 4;
-/**
- * A failed generated request delays the next step if the evidence score is at least `odds`. The delay ends after
- * `rounds` rounds of requests without another such failure.
- */
+/** From the evidence score `odds` on, a failed request delays the next step until `rounds` rounds have no other. */
 const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
 
 const buildLoadTestSettings = (signal: CountedSignal, dispersion = 1): EvidenceSettings =>
@@ -122,6 +116,8 @@ export interface LoadAnalysisOptions {
 
 type ResultTest = (result: LoadRequestResult) => boolean;
 
+const isFromCanary: ResultTest = ({ version }) => version === 'canary';
+
 const countByVersion = (results: readonly LoadRequestResult[], isBad: ResultTest): CountsByVersion => {
   const count = (version: VersionRole): RequestCounts => {
     const own = results.filter((result) => result.version === version);
@@ -155,7 +151,7 @@ const withErrors = (
 ): RequestState => {
   const isFailure: ResultTest = ({ response }) => describeLoadError(request, response) !== null;
   const errors = addEvidence(state.errors, 'errors', countByVersion(results, isFailure), step);
-  const lastFailure = results.findLast((result) => result.version === 'canary' && isFailure(result));
+  const lastFailure = results.findLast((result) => isFromCanary(result) && isFailure(result));
   const lastError = lastFailure === undefined ? state.lastError : describeLoadError(request, lastFailure.response);
   return { ...state, errors, lastError };
 };
@@ -215,9 +211,8 @@ interface AnalysedRequest {
 const scoreSignal = (state: RequestState, signal: CountedSignal): number =>
   computeEvidenceScore(state[signal], buildLoadTestSettings(signal));
 
-/** Returns a phrase such as `failed (status 500)` or `returned an empty body (stable returns 812 bytes)`. */
-const describeFault = (signal: CountedSignal, request: PlannedRequest, state: RequestState): string => {
-  if (signal === 'errors') return `failed (${state.lastError})`;
+/** Returns a phrase such as `returned an empty body (stable returns 812 bytes)`. */
+const describeShrunkBody = (request: PlannedRequest, state: RequestState): string => {
   // The test of body sizes has evidence only after stable has responded, so neither size is null here.
   const minBytes = computeMinBodySize(request, state.stableSizes) ?? 0;
   const stableBytes = computeMedian(state.stableSizes) ?? 0;
@@ -246,9 +241,9 @@ const findBadResponses = (
   if (worst === undefined || meanScore < rollbackOdds) return null;
   const { request, state, signal } = worst;
   const rates = formatFailureRates({ canary: state[signal].subject, stable: state[signal].reference });
-  const finding = `${formatLoadRequest(request)} ${describeFault(signal, request, state)}: ${rates}`;
-  const evidence = `Evidence score ${formatEvidenceScore(meanScore)}; rollback threshold ${rollbackOdds}`;
-  return { signal, explanation: `${finding}. ${evidence}` };
+  const fault = signal === 'errors' ? `failed (${state.lastError})` : describeShrunkBody(request, state);
+  const score = formatScoreAndThreshold(meanScore, rollbackOdds);
+  return { signal, explanation: `${formatLoadRequest(request)} ${fault}: ${rates}. ${score}` };
 };
 
 /** Returns a failure for the first request whose slowdown does not fade like a warm-up, or null. */
@@ -277,39 +272,42 @@ const describeResultError = (load: PlannedLoad, { requestIndex, response }: Load
   return request === undefined ? 'an unknown request' : describeLoadError(request, response);
 };
 
-/**
- * Returns the state after one more round of responses. A round that is empty, fails entirely, or has no canary response
- * after `ignore-first` is not analysed, and only updates `problem`, which says why. The first `failure` is final.
- */
-export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
-  const { load, analysis } = options;
-  const isSuccess: ResultTest = (result) => describeResultError(load, result) === null;
-  const [first] = round.results;
-  // An empty round does not show that an earlier problem has ended.
-  if (first === undefined) return { ...state, problem: round.problem ?? state.problem };
-  // If every request fails, the cause could be a hanging API server. Stable's failures would then excuse the canary's.
-  if (!round.results.some(isSuccess))
-    return { ...state, problem: `all requests fail: ${describeResultError(load, first)}` };
-  // Stable's `podAgeMs` is infinite, so only new canary pods are left out. Waiting for them is no problem.
-  const results = round.results.filter(({ podAgeMs }) => podAgeMs >= analysis.ignoreFirstMs);
-  if (!results.some(({ version }) => version === 'canary')) return { ...state, problem: null };
+const hasSuccess = (load: PlannedLoad, results: readonly LoadRequestResult[]): boolean =>
+  results.some((result) => describeResultError(load, result) === null);
 
+/** Adds a round to the tests of each entry of `load`. The first `failure` is final, and `answeredAt` never falls. */
+const withAnalysedRound = (state: LoadState, { results, at }: LoadRound, options: LoadAnalysisOptions): LoadState => {
+  const { load, analysis } = options;
   const requests = load.requests.map((request, index): AnalysedRequest => {
     const before = state.requests[index] ?? INITIAL_REQUEST_STATE;
-    const ownRound = { at: round.at, results: results.filter(({ requestIndex }) => requestIndex === index) };
+    const ownRound = { at, results: results.filter(({ requestIndex }) => requestIndex === index) };
     return { request, before, state: updateRequestState(before, request, ownRound, options) };
   });
   const analysedRounds = state.analysedRounds + 1;
-  const hasAnswered = results.some((result) => result.version === 'canary' && isSuccess(result));
-  const latestAnswerAt = Math.max(round.at, state.answeredAt ?? 0);
+  const hasCanaryAnswered = hasSuccess(load, results.filter(isFromCanary));
   return {
     requests: requests.map((request) => request.state),
     analysedRounds,
-    answeredAt: hasAnswered ? latestAnswerAt : state.answeredAt,
+    answeredAt: hasCanaryAnswered ? Math.max(at, state.answeredAt ?? 0) : state.answeredAt,
     holdUntilRound: requests.some(isRequestSuspect) ? analysedRounds + HOLD_LIMITS.rounds : state.holdUntilRound,
     problem: null,
     failure: state.failure ?? findBadResponses(requests, analysis) ?? findLastingSlowdown(requests),
   };
+};
+
+/** Returns the state after one more round of responses. A round that cannot be analysed only updates `problem`. */
+export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
+  const { load, analysis } = options;
+  const [first] = round.results;
+  // An empty round does not show that an earlier problem has ended.
+  if (first === undefined) return { ...state, problem: round.problem ?? state.problem };
+  // If every request fails, the cause could be a hanging API server. Stable's failures would then excuse the canary's.
+  if (!hasSuccess(load, round.results))
+    return { ...state, problem: `all requests fail: ${describeResultError(load, first)}` };
+  // Stable's `podAgeMs` is infinite, so only new canary pods are left out. Waiting for them is no problem.
+  const results = round.results.filter(({ podAgeMs }) => podAgeMs >= analysis.ignoreFirstMs);
+  if (!results.some(isFromCanary)) return { ...state, problem: null };
+  return withAnalysedRound(state, { ...round, results }, options);
 };
 
 /** Returns each version's recent mean latency over all generated requests, or null if none has been compared. */

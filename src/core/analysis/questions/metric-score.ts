@@ -41,10 +41,11 @@ export const scoreMetric = (input: MetricInput, context: AnalysisContext): Score
 
 /** Returns the rate's scores, each capped at the neutral 1 if its evidence may not hold the weight or roll back. */
 const applyExcuses = (scores: Scores, assessment: SymptomAssessment, slowdown: SlowdownState | null): Scores => {
-  // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
-  // `slowdown` is null for an error metric or without mean latencies, and then excuses nothing.
-  const canHold = !isExcused(assessment) && slowdown?.kind !== 'none';
-  const canRollBack = canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting');
+  // An error metric, or a latency without means, has no `slowdown`, and thus neither of these excuses.
+  const isSlowdownTooSmall = slowdown?.kind === 'none';
+  const mayBeWarmUp = slowdown?.kind === 'warming';
+  const canHold = !isExcused(assessment) && !isSlowdownTooSmall;
+  const canRollBack = canFailRollout(assessment) && !isSlowdownTooSmall && !mayBeWarmUp;
   return {
     evidenceScore: countScoreOnlyIf(canHold, scores.evidenceScore),
     rollbackScore: countScoreOnlyIf(canRollBack, scores.rollbackScore),
@@ -137,5 +138,6 @@ const weighSignal = ({ scoreWeight, evidenceScore }: ScoredSignal): number => sc
 const findSignalStrongerThanRate = (signals: readonly ScoredSignal[], weightedRateScore: number, holdOdds: number) => {
   const [strongest] = signals.toSorted((a, b) => weighSignal(b) - weighSignal(a));
   const isSuspect = strongest !== undefined && strongest.evidenceScore >= holdOdds;
-  return isSuspect && (weightedRateScore <= 1 || weighSignal(strongest) > weightedRateScore) ? strongest : null;
+  const isRateNeutral = weightedRateScore <= 1;
+  return isSuspect && (isRateNeutral || weighSignal(strongest) > weightedRateScore) ? strongest : null;
 };

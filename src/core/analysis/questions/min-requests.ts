@@ -16,6 +16,13 @@ interface RequestCountInput {
 const formatProbesNote = ({ assumedProbes }: UserCounts): string =>
   assumedProbes?.requests ? ', not counting possible probes' : '';
 
+/** Counts by the test that began in `step`, or by the newest in a forecast or a backtest, which have no `step`. */
+const countComparedInStep = ({ starts }: Evidence, step: number | undefined): number => {
+  const test = step === undefined ? starts.at(-1) : starts.find(({ startStep }) => startStep === step);
+  // A step's test begins with its first compared requests.
+  return test === undefined ? 0 : test.testedCounts.requests;
+};
+
 /**
  * Describes the shortage if a step has fewer than `min-requests` requests that could be compared with the other
  * version, such as `the canary had 12 of the 20 requests that a step needs`. Returns null if it has enough.
@@ -33,11 +40,7 @@ const describeMissingStepRequests = (
   if (received.requests < minRequests) return `${describeShortage(received.requests)}${formatProbesNote(received)}`;
   if (evidence.reference.requests === 0) return `${referenceName} had no requests to compare with`;
 
-  // The test that began in this step has counted only this step's requests. It is missing until some are compared.
-  // A forecast or a backtest has no `step`, so there the newest test is used.
-  const { starts } = evidence;
-  const testOfStep = step === undefined ? starts.at(-1) : starts.find(({ startStep }) => startStep === step);
-  const comparedRequests = testOfStep?.testedCounts.requests ?? 0;
+  const comparedRequests = countComparedInStep(evidence, step);
   if (comparedRequests >= minRequests) return null;
   if (ignoreFirstMs > 0)
     return `${describeShortage(comparedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
@@ -64,24 +67,29 @@ const describeMissingRolloutRequests = (
   const isNothingCompared = comparedRequests === 0 && reference.requests === 0;
   if (isNothingCompared && state.step.canary.requests === 0)
     return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
-  if (comparedRequests >= minRequests)
-    return reference.requests === 0 ? 'stable had no user request to compare the canary with' : null;
+  const hasEnough = comparedRequests >= minRequests;
+  if (hasEnough && reference.requests === 0) return 'stable had no user request to compare the canary with';
+  if (hasEnough) return null;
   const compared = `only ${formatCount(comparedRequests)} canary requests could be compared with stable`;
   const needed = `the analysis needs ${formatCount(minRequests)}`;
   return `${compared} in the whole rollout${formatProbesNote(users)}, and ${needed}`;
 };
 
-/** Returns null if a step has enough requests. Otherwise it is `pending`, or `ignored` if it need not wait for more. */
+/**
+ * Returns null if the step has enough requests, and otherwise `pending`. At low traffic, a step with too few is
+ * `ignored` instead, and the last step also gives null if all steps together have enough.
+ */
 export const checkMinRequests = (input: RequestCountInput, context: AnalysisContext): MetricVerdict | null => {
   const stepShortage = describeMissingStepRequests(input, context);
   if (stepShortage === null) return null;
   if (input.hasLowTraffic !== true) return buildVerdict('pending', stepShortage);
-  // At low traffic, only the last step waits, and the requests of all steps count.
-  if (context.isLastStep) {
-    const rolloutShortage = describeMissingRolloutRequests(input, context);
-    return rolloutShortage === null ? null : buildVerdict('pending', rolloutShortage);
-  }
-  const stepRequests = formatCount(input.state.step.canary.requests);
+  if (!context.isLastStep) return buildVerdict('ignored', describeLowTraffic(input, context));
+  const rolloutShortage = describeMissingRolloutRequests(input, context);
+  return rolloutShortage === null ? null : buildVerdict('pending', rolloutShortage);
+};
+
+const describeLowTraffic = ({ state }: RequestCountInput, { analysis }: AnalysisContext): string => {
+  const stepRequests = formatCount(state.step.canary.requests);
   const shortage = `too little traffic to analyse this step (${stepRequests} canary requests)`;
-  return buildVerdict('ignored', `${shortage}. The whole rollout needs ${formatCount(context.analysis.minRequests)}`);
+  return `${shortage}. The whole rollout needs ${formatCount(analysis.minRequests)}`;
 };

@@ -50,41 +50,52 @@ export const countScoreOnlyIf = (counts: boolean, score: number): number => (cou
 /** Scores each stream, combines the scores, and notes which parts look worse. No excuse is applied yet. */
 export const scoreRate = (input: MetricInput, context: AnalysisContext): ScoredRate => {
   const { spec, state } = input;
-  const { analysis, stepCount } = context;
   const sharedCeilingStream = findSharedCeilingBreach(input, context);
   // While stable also exceeds the ceiling, exceeding it is no evidence against the new version.
   const testedSpec = sharedCeilingStream === null ? spec : { ...spec, ceiling: null };
   const scored = state.streams.map((stream) => scoreStream(stream, testedSpec, context));
   const strongestFirst = scored.toSorted((a, b) => b.evidenceScore - a.evidenceScore);
-  const { stream: strongestStream, settings } = strongestFirst[0] ?? scoreStream(EMPTY_STREAM, testedSpec, context);
-  const obviousFailureStart = spec.kind === 'counted' ? findObviousFailure(strongestStream.evidence, spec.floor) : null;
+  const strongest = strongestFirst[0] ?? scoreStream(EMPTY_STREAM, testedSpec, context);
+  const { scores, isMeanLatencyStrongest } = combineStreamsAndMean(input, scored);
+  const details = {
+    calibration: getMetricCalibration(context.analysis, spec.name),
+    evidenceSettings: strongest.settings,
+    streams: state.streams,
+    strongestStream: strongest.stream,
+    mostInformativeStream: findMostInformativeStream(input),
+    sharedCeilingStream,
+    isMeanLatencyStrongest,
+  };
+  return { scores, findings: collectFindings(input, scored, strongest.stream, context), details };
+};
 
-  const { scores, meanLatencyScore, isMeanLatencyStrongest } = combineStreamsAndMean(input, scored);
+const collectFindings = (
+  input: MetricInput,
+  scored: readonly ScoredStream[],
+  strongest: EvidenceStream,
+  context: AnalysisContext,
+): RateFindings => {
+  const { spec } = input;
+  const { holdOdds } = context.analysis;
+  const obviousFailureStart = spec.kind === 'counted' ? findObviousFailure(strongest.evidence, spec.floor) : null;
   // An obvious failure makes an error metric's only stream suspect at any score.
-  const suspects = scored.filter((each) => obviousFailureStart !== null || each.evidenceScore >= analysis.holdOdds);
+  const suspects = scored.filter(({ evidenceScore }) => obviousFailureStart !== null || evidenceScore >= holdOdds);
   // A stream has no ceiling while the breach is shared, nor at another latency bound than the user's.
-  const isAboveCeiling = scored
-    .filter((each) => each.settings.ceiling !== null)
-    .some(({ stream }) => computeEvidenceOfExceedingCeiling(stream.evidence, stepCount) >= analysis.rollbackOdds);
+  const withCeiling = scored.filter(({ settings }) => settings.ceiling !== null);
   return {
-    scores,
-    findings: {
-      suspectStreamIndexes: suspects.map((suspect) => scored.indexOf(suspect)),
-      isMeanLatencySuspect: getMeanLatencyWeight(input) > 0 && meanLatencyScore >= analysis.holdOdds,
-      isAboveCeiling,
-      obviousFailureStart,
-    },
-    details: {
-      calibration: getMetricCalibration(analysis, spec.name),
-      evidenceSettings: settings,
-      streams: state.streams,
-      strongestStream,
-      mostInformativeStream: findMostInformativeStream(input),
-      sharedCeilingStream,
-      isMeanLatencyStrongest,
-    },
+    suspectStreamIndexes: suspects.map((suspect) => scored.indexOf(suspect)),
+    isMeanLatencySuspect: getMeanLatencyWeight(input) > 0 && scoreMeanLatency(input) >= holdOdds,
+    isAboveCeiling: withCeiling.some(({ stream }) => isClearlyAboveCeiling(stream.evidence, context)),
+    obviousFailureStart,
   };
 };
+
+const isClearlyAboveCeiling = (evidence: Evidence, { analysis, stepCount }: AnalysisContext): boolean =>
+  computeEvidenceOfExceedingCeiling(evidence, stepCount) >= analysis.rollbackOdds;
+
+/** An error metric or a backtest has no mean latencies, and gets the neutral score of 1. */
+const scoreMeanLatency = ({ state: { latencyProfiles } }: MetricInput): number =>
+  latencyProfiles === undefined ? 1 : computeMeanLatencyScore(latencyProfiles);
 
 /** Stands in for the streams of a latency metric without any analysed bound. */
 const EMPTY_STREAM = createSequentialTestState(null);
@@ -113,18 +124,15 @@ const combineStreamsAndMean = (input: MetricInput, scored: readonly ScoredStream
   // A latency metric without any analysed bound has the neutral evidence score of 1.
   const averageStreams = (scoreName: keyof Scores): number =>
     scored.length === 0 ? 1 : sumBy(scored, (each) => getStreamWeight(each.stream, input) * each[scoreName]);
-  const { latencyProfiles } = input.state;
-  // An error metric or a backtest has no mean latencies, which is neutral too.
-  const meanLatencyScore = latencyProfiles === undefined ? 1 : computeMeanLatencyScore(latencyProfiles);
   const meanWeight = getMeanLatencyWeight(input);
-  const fromMean = meanWeight * meanLatencyScore;
+  const fromMean = meanWeight * scoreMeanLatency(input);
   const fromStreams = (1 - meanWeight) * averageStreams('evidenceScore');
   const scores: Scores = {
     evidenceScore: fromStreams + fromMean,
     rollbackScore: (1 - meanWeight) * averageStreams('rollbackScore') + fromMean,
     unadjustedScore: averageStreams('unadjustedScore'),
   };
-  return { scores, meanLatencyScore, isMeanLatencyStrongest: fromMean > fromStreams };
+  return { scores, isMeanLatencyStrongest: fromMean > fromStreams };
 };
 
 /** Returns a stream's part of the streams' weight. The parts are equal, except that the user's `bound` gets half. */
@@ -159,37 +167,30 @@ const findSharedCeilingBreach = ({ spec, state }: MetricInput, context: Analysis
   for (const stream of state.streams) {
     if (isCanaryStillFailingEverything(stream, context)) continue;
     const settings = buildEvidenceSettings(spec, calibration, context.stepCount, stream.latencyBound);
-    if (areBothVersionsAboveCeiling(stream.evidence, settings, context)) return stream;
+    if (mayShareCeilingBreach(stream.evidence, settings, context)) return stream;
   }
   return null;
 };
 
 /**
- * True if both versions exceed the user's `ceiling`. The version under test must be significantly above it, and the
- * other version above it over the same time.
- *
- * With little traffic, the other version may stay below the ceiling by chance. Until the maximum hold time has elapsed,
- * the breach therefore also counts as shared unless the version under test is clearly worse. Without this rule, a
- * shared incident (8 times the failures for 60s at 10 requests/s) rolled back one of nine good releases.
+ * True if the subject clearly exceeds the user's `ceiling`, and the reference may have done so since the breach began.
+ * With little traffic, the reference can stay below it by chance, so until the maximum hold time it is enough that the
+ * subject is not clearly worse. Without that, a shared incident (8 times the failures for 60s at 10 requests/s) rolled
+ * back one of nine good releases.
  */
-const areBothVersionsAboveCeiling = (
-  evidence: Evidence,
-  settings: EvidenceSettings,
-  context: AnalysisContext,
-): boolean => {
+const mayShareCeilingBreach = (evidence: Evidence, settings: EvidenceSettings, context: AnalysisContext): boolean => {
   const { ceiling } = settings;
-  const { analysis, stepCount, hasReachedMaxHold } = context;
-  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, stepCount) < analysis.rollbackOdds) return false;
-  const breachStart = findStepWithStrongestEvidence(evidence, stepCount, 'ceiling');
+  if (ceiling === null || !isClearlyAboveCeiling(evidence, context)) return false;
+  const breachStart = findStepWithStrongestEvidence(evidence, context.stepCount, 'ceiling');
   // A reference without requests since then, as at a weight of 100%, cannot show that it shares the breach.
   if (breachStart === null || breachStart.referenceCounts.requests === 0) return false;
   if (breachStart.referenceCounts.failures > ceiling * breachStart.referenceCounts.requests) return true;
-  if (hasReachedMaxHold) return false;
-  // With one step and no limits, the score is just that of the comparison of both versions since the breach began.
-  const comparisonOnly = { ...settings, stepCount: 1, ceiling: null, floor: null };
-  const comparisonScoreSinceBreach = computeEvidenceScore({ ...evidence, starts: [breachStart] }, comparisonOnly);
-  return comparisonScoreSinceBreach < analysis.holdOdds;
+  return !context.hasReachedMaxHold && compareSince(breachStart, evidence, settings) < context.analysis.holdOdds;
 };
+
+/** Returns the evidence score that the subject is worse than the reference from `start` on, without any limits. */
+const compareSince = (start: EvidenceStart, evidence: Evidence, settings: EvidenceSettings): number =>
+  computeEvidenceScore({ ...evidence, starts: [start] }, { ...settings, stepCount: 1, ceiling: null, floor: null });
 
 /** If stable fails this share of its requests, no canary can be shown to be worse by comparison. */
 const TOTAL_FAILURE_RATIO = 0.9;

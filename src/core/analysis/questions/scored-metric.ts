@@ -64,27 +64,19 @@ export interface AnalysisContext {
   readonly canaryPods: number;
 }
 
-/**
- * A metric with its evidence scores. `evidenceScore` decides whether the next step is delayed. `rollbackScore` decides
- * a rollback, and also requires the minimum number of failures.
- */
+/** `evidenceScore` decides a hold of the weight. `rollbackScore` decides a rollback, and needs `minFailures`. */
 export interface ScoredMetric extends MetricInput {
   readonly calibration: Calibration;
   /** The settings of the test with the strongest evidence. */
   readonly evidenceSettings: EvidenceSettings;
   readonly streams: readonly EvidenceStream[];
-  /**
-   * The test with the strongest evidence of a regression. A latency metric has one test for each bound, and
-   * `mostInformativeStream` is the one with the most data.
-   */
+  /** The test with the strongest evidence of a regression. A latency metric has one test for each bound. */
   readonly strongestStream: EvidenceStream;
+  /** The test at the user's `bound`, or else the one with the most failures. */
   readonly mostInformativeStream: EvidenceStream;
   readonly evidenceScore: number;
   readonly rollbackScore: number;
-  /**
-   * The evidence score without the allowance for failure bursts of an assumed size. It is 0 unless the version under
-   * test fails a large share of its requests.
-   */
+  /** The evidence score without the allowance for bursts. It is 0 unless a large share of requests fails. */
   readonly unadjustedScore: number;
   /** The step from which on the error rate is obviously higher, whatever the evidence score. Null if there is none. */
   readonly obviousFailureStart: EvidenceStart | null;
@@ -93,15 +85,9 @@ export interface ScoredMetric extends MetricInput {
   readonly isMeanLatencyStrongest: boolean;
   /** The further signal that contributes most to the score, or null if the error rate does. */
   readonly strongestSignal: ScoredSignal | null;
-  /**
-   * The error or latency test in which both versions may be above the user's `ceiling`, or null if there is none. A
-   * breach that both versions share is no reason for a rollback.
-   */
+  /** The test in which both versions may exceed the user's `ceiling`, which is no reason for a rollback, or null. */
   readonly sharedCeilingStream: EvidenceStream | null;
-  /**
-   * The state of a latency slowdown. Null if the metric is not a latency, or if only its buckets are known, as in a
-   * backtest.
-   */
+  /** Null if the metric is not a latency, or if only its buckets are known, as in a backtest. */
   readonly slowdown: SlowdownState | null;
 }
 

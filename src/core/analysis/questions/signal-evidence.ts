@@ -1,8 +1,7 @@
 // Besides errors and slow requests, a preset counts other ways in which a user misses a timely, successful response.
 // Each is a signal with its own sequential test, and with a fixed part of its metric's weight in the evidence score.
 
-import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
-import { isFromPreset } from '../../../base/model/planned-metric.ts';
+import { isFromPreset, type PlannedCounter } from '../../../base/model/planned-metric.ts';
 import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
 import { isPresetCheckEnabled, type PresetFailureCause } from '../../../base/model/signals.ts';
 

@@ -40,7 +40,9 @@ export const formatEvidenceScore = (odds: number): string => {
   return odds >= 10 ? formatCount(odds) : String(Number(odds.toPrecision(2)));
 };
 
-/** Returns the noun for the bad events that a metric counts, for use in messages. */
+export const formatScoreAndThreshold = (score: number, rollbackOdds: number): string =>
+  `Evidence score ${formatEvidenceScore(score)}; rollback threshold ${rollbackOdds}`;
+
 const getFailuresOrSlowRequestsLabel = ({ spec }: ScoredMetric): string =>
   spec.kind === 'latency' ? 'slow requests' : 'failures';
 
@@ -53,10 +55,7 @@ export const formatFailureRates = ({ canary, stable }: CountsByVersion): string 
 
 export const OTHER_BUCKETS_NOTE = 'the new version has other histogram buckets, so its rate is a lower bound';
 
-/**
- * Formats both versions' rates, such as `canary 2.4% (3/125), stable 0.08% (2/2,375) since step 1`. For a latency, the
- * bound is added, such as `slower than 250 ms`.
- */
+/** Returns a text such as `canary 2.4% (3/125), stable 0.08% (2/2,375) slower than 250 ms since step 1`. */
 const formatRateComparison = (
   { spec, state }: ScoredMetric,
   stream: EvidenceStream,
@@ -167,8 +166,6 @@ const isDryRunMetric = ({ spec }: ScoredMetric, { analysis }: AnalysisContext): 
 const describeWeightHold = (metric: ScoredMetric, context: AnalysisContext): string =>
   isDryRunMetric(metric, context) ? 'The weight would be held' : 'The weight is held';
 
-// --- Verdicts ---------------------------------------------------------------------
-
 /**
  * Builds the verdict of the metric that adds most to a score above the rollback threshold. The explanation gives the
  * figures, the score, and any details: `canary 12% (18/150), stable 1% (30/3,000) slower than 250 ms. Evidence score
@@ -243,10 +240,7 @@ const describeRepeatedSlowdown = ({ level, requests }: SymptomLevel): string =>
 /** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */
 export const POD_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
-/**
- * Returns a sentence if all failures were on one of several canary pods, or null. The cause may then be that pod or its
- * node, and not the new version.
- */
+/** Returns a sentence if one of several canary pods had all failures, or null. It or its node may be the cause. */
 const describeSinglePodFailures = (metric: ScoredMetric, { versionUnderTest, canaryPods }: AnalysisContext) => {
   if (versionUnderTest !== 'canary' || canaryPods <= 1) return null;
   const [pod, ...otherPods] = Object.keys(metric.state.failuresByPod);
@@ -311,10 +305,7 @@ const describeCeilingBreach = (metric: ScoredMetric, stream: EvidenceStream, con
   return `${formatRateComparison(metric, stream, start, context)}. ${conclusion}`;
 };
 
-/**
- * Builds the verdict of a metric that neither fails nor delays the next step. It passes, unless it lacks the data for
- * `min-requests` or, in the last step, for `require-evidence`.
- */
+/** Passes a metric without a finding, unless it lacks data for `min-requests` or the last step's `require-evidence`. */
 export const buildPassOrPendingVerdict = (
   metric: ScoredMetric,
   otherMetricCount: number,
@@ -349,7 +340,7 @@ const explainPass = (metric: ScoredMetric, otherMetricCount: number, context: An
     return joinSentences(rates, score, explainWhyWeightIsNotHeld(otherMetricCount, context));
   }
   if (metric.sharedCeilingStream !== null) return describeCeilingBreach(metric, metric.sharedCeilingStream, context);
-  return joinSentences(rates, describePassConclusion(metric, context));
+  return joinSentences(rates, describeExcuse(metric, context) ?? describeHealth(metric, context));
 };
 
 /** Explains why a suspect metric does not delay the next step. */
@@ -362,29 +353,34 @@ const explainWhyWeightIsNotHeld = (otherMetricCount: number, { hasReachedMaxHold
 const computeMaxRateWithoutFailures = ({ calibration, mostInformativeStream: stream }: ScoredMetric): number =>
   computeZeroFailureUpperBound(stream.evidence, withLearnedDispersion(calibration, stream).dispersion);
 
+/** True if the subject's rate is shown to be at most `maxRatio` times the reference's, or at most the `floor`. */
+const hasRequiredEvidence = (metric: ScoredMetric, maxRatio: number): boolean => {
+  const { evidence } = metric.mostInformativeStream;
+  const bound = findRiskRatioUpperBound(evidence);
+  if (bound !== null && bound <= maxRatio) return true;
+  // Without any failures, the ratio to stable's rate may have no bound, but the rate itself has one.
+  const { floor } = metric.spec;
+  return evidence.subject.failures === 0 && floor !== null && computeMaxRateWithoutFailures(metric) <= floor;
+};
+
 /**
  * Returns null if `require-evidence` is satisfied or does not apply. Otherwise returns a text such as "Less than 5x
  * stable's rate (95% confidence), but `require-evidence` needs less than 2x".
  */
-const describeMissingRequiredEvidence = (
-  metric: ScoredMetric,
-  { analysis, versionUnderTest }: AnalysisContext,
-): string | null => {
+const describeMissingRequiredEvidence = (metric: ScoredMetric, { analysis, versionUnderTest }: AnalysisContext) => {
   const { requireEvidence } = analysis;
   // `require-evidence` gates promotion. A dry-run metric has no say in that, and the updated stable is past it.
   if (requireEvidence === null || metric.spec.dryRun || versionUnderTest === 'stable') return null;
   // `require-evidence` limits a rate of slow requests, which a metric without buckets does not have.
   if (hasOnlyMeanLatency(metric.spec, metric.state)) return null;
+  if (hasRequiredEvidence(metric, requireEvidence)) return null;
   const { evidence } = metric.mostInformativeStream;
-  const { floor } = metric.spec;
   const bound = findRiskRatioUpperBound(evidence);
-  if (bound !== null && bound <= requireEvidence) return null;
-  const hasNoFailures = evidence.subject.failures === 0;
-  // Without any failures, the ratio to stable's rate may have no bound, but the rate can be shown to be below `floor`.
-  if (hasNoFailures && floor !== null && computeMaxRateWithoutFailures(metric) <= floor) return null;
-  const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, versionUnderTest);
-  const hint = bound === null && hasNoFailures && floor === null ? '. Set `floor` to the rate that you can ignore' : '';
-  return `${boundText}, but \`require-evidence\` needs less than ${requireEvidence}x${hint}`;
+  const requirement = `but \`require-evidence\` needs less than ${requireEvidence}x`;
+  if (bound !== null) return `${formatConfidenceBound(bound, versionUnderTest)}, ${requirement}`;
+  const couldFloorHelp = evidence.subject.failures === 0 && metric.spec.floor === null;
+  const hint = couldFloorHelp ? 'Set `floor` to the rate that you can ignore' : null;
+  return joinSentences(`${describeTooFewFailures(metric)}, ${requirement}`, hint);
 };
 
 const describeTooFewFailures = (metric: ScoredMetric): string =>
@@ -393,20 +389,26 @@ const describeTooFewFailures = (metric: ScoredMetric): string =>
 const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
   `Less than ${bound}x ${formatVersionName(getOtherVersion(subject))}'s rate (95% confidence)`;
 
-/** Returns the last sentence of a pass: why evidence against the subject does not count, or else how good it is. */
-const describePassConclusion = (metric: ScoredMetric, context: AnalysisContext): string => {
-  const { spec, state, assessment, slowdown, evidenceSettings, strongestStream } = metric;
-  const wouldHoldWeight = (settings: EvidenceSettings): boolean =>
-    computeEvidenceScore(strongestStream.evidence, settings) >= context.analysis.holdOdds;
+/** True if the strongest stream would hold the weight with these settings, before any excuse is applied. */
+const wouldHoldWeight = (metric: ScoredMetric, settings: EvidenceSettings, { analysis }: AnalysisContext): boolean =>
+  computeEvidenceScore(metric.strongestStream.evidence, settings) >= analysis.holdOdds;
+
+/** Says why evidence against the subject does not count, or returns null if none was excused. */
+const describeExcuse = (metric: ScoredMetric, context: AnalysisContext): string | null => {
+  const { assessment, slowdown, evidenceSettings } = metric;
   if (assessment.kind === 'explained') return 'The service had as many without the canary';
-  const hasEvidenceBeforeExcuses = wouldHoldWeight(evidenceSettings);
-  if (hasEvidenceBeforeExcuses && slowdown?.kind === 'none') return describeAbsentSlowdown(metric);
-  if (hasEvidenceBeforeExcuses && assessment.kind === 'too-small')
-    return "The service's total has not risen enough to blame the new version";
+  if (!wouldHoldWeight(metric, evidenceSettings, context)) return null;
+  if (slowdown?.kind === 'none') return describeAbsentSlowdown(metric);
+  return assessment.kind === 'too-small' ? "The service's total has not risen enough to blame the new version" : null;
+};
+
+/** Says how good a subject is that passes without an excuse. */
+const describeHealth = (metric: ScoredMetric, context: AnalysisContext): string => {
+  const { spec, state, evidenceSettings } = metric;
   // A metric without buckets has no rate, so neither a floor nor an upper bound applies.
   if (hasOnlyMeanLatency(spec, state)) return describeAbsentSlowdown(metric);
   const { floor } = evidenceSettings;
-  if (floor !== null && wouldHoldWeight({ ...evidenceSettings, floor: null }))
+  if (floor !== null && wouldHoldWeight(metric, { ...evidenceSettings, floor: null }, context))
     return `Worse than ${formatReferenceName(context)}, but not significantly above the floor of ${formatRatio(floor)}`;
   // With other buckets, some slow requests are not counted, so an upper bound would be wrong.
   return state.lacksLatencyBound ? 'No slowdown was found' : describeUpperBound(metric, context);
@@ -423,27 +425,28 @@ const describeAbsentSlowdown = ({ spec, state, repairedShares }: ScoredMetric): 
   return `No lasting slowdown of at least ${tolerances}${warmUpNote}${repairNote}`;
 };
 
-/**
- * Says how bad the subject can be at most: `The canary is below 1%` if it had no failures, or `Less than 2x stable's
- * rate`, both at 95% confidence. Says so instead if it is clearly better, or if the bound would rule out too little.
- */
+/** Says how bad the subject can be at most, at 95% confidence, or that it is clearly better than the reference. */
 const describeUpperBound = (metric: ScoredMetric, context: AnalysisContext): string => {
-  const { versionUnderTest } = context;
-  const other = getOtherVersion(versionUnderTest);
-  const subjectName = CAPITALISED_VERSION_NAMES[versionUnderTest];
+  const { versionUnderTest: version } = context;
   const { counts } = selectShownCounts(metric.mostInformativeStream, null, context);
-  if (counts[versionUnderTest].failures === 0) {
-    const maxRate = computeMaxRateWithoutFailures(metric);
-    if (!isInformativeUpperBound(maxRate, counts[other])) return NO_USEFUL_BOUND_TEXT;
-    return `${subjectName} is below ${formatRatio(maxRate)} (95% confidence)`;
-  }
-  if (isClearlyBetter(counts[versionUnderTest], counts[other]) && !doesStepContradictBetter(metric, versionUnderTest))
-    return `${subjectName} does better than ${formatVersionName(other)}`;
+  const [subject, reference] = [counts[version], counts[getOtherVersion(version)]];
+  if (subject.failures === 0) return describeRateBound(metric, version, reference);
+  if (isClearlyBetter(subject, reference) && !doesStepContradictBetter(metric, version))
+    return `${CAPITALISED_VERSION_NAMES[version]} does better than ${formatReferenceName(context)}`;
+  return describeRatioBound(metric, version, reference);
+};
+
+const describeRateBound = (metric: ScoredMetric, subject: VersionRole, reference: RequestCounts): string => {
+  const maxRate = computeMaxRateWithoutFailures(metric);
+  if (!isInformativeUpperBound(maxRate, reference)) return NO_USEFUL_BOUND_TEXT;
+  return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(maxRate)} (95% confidence)`;
+};
+
+const describeRatioBound = (metric: ScoredMetric, subject: VersionRole, reference: RequestCounts): string => {
   const maxRiskRatio = findRiskRatioUpperBound(metric.mostInformativeStream.evidence);
   if (maxRiskRatio === null || maxRiskRatio > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
-  const maxRate = maxRiskRatio * computeFailureRatio(counts[other]);
-  if (!isInformativeUpperBound(maxRate, counts[other])) return NO_USEFUL_BOUND_TEXT;
-  return formatConfidenceBound(maxRiskRatio, versionUnderTest);
+  if (!isInformativeUpperBound(maxRiskRatio * computeFailureRatio(reference), reference)) return NO_USEFUL_BOUND_TEXT;
+  return formatConfidenceBound(maxRiskRatio, subject);
 };
 
 /**

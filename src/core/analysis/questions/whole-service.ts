@@ -70,28 +70,31 @@ const isStableBroken = ({ limit, dispersion, stable, stableCuts }: ServiceWindow
   isClearlyAbove(stable, limit, dispersion) &&
   stableCuts.every((cut) => computeFailureRatio(cut) > limit);
 
+/** True if the canary's newest scrapes exceed the limit, and they or all since the onset rule out chance. */
+const isCanaryClearlyDegraded = ({ limit, dispersion, canary, canarySinceOnset }: ServiceWindows): boolean => {
+  const rulesOutChance = (counts: RequestCounts): boolean =>
+    counts.failures >= MIN_FAILURES.alone && isClearlyAbove(counts, limit, dispersion);
+  return computeFailureRatio(canary) > limit && [canary, canarySinceOnset].some(rulesOutChance);
+};
+
+/** True if the canary is within the limit, in enough requests to rule out that it fails as often as stable. */
+const isCanaryClearlyHealthy = (windows: ServiceWindows): boolean => {
+  const { limit, dispersion, stable, canarySinceOnset } = windows;
+  // Differing from stable only counts while stable is clearly broken, and not while it has too few requests to tell.
+  if (!isStableBroken(windows) || computeFailureRatio(canarySinceOnset) > limit) return false;
+  const stableRatio = Math.min(MAX_COMPARED_RATIO, computeFailureRatio(stable));
+  return scoreDistance(canarySinceOnset, stableRatio, dispersion) >= MIN_LOG_ODDS_HEALTHY;
+};
+
 /**
  * Returns the canary's health by the limit that stable's history sets, because a broken stable excuses nothing. A
- * `degraded` canary stays so until it is back at the usual ratio, and a `healthy` one until it clearly fails. To become
- * `healthy`, it must be within the limit, in enough requests to rule out that it fails as often as stable.
+ * `degraded` canary stays so until it is back at the usual ratio, and a `healthy` one until it clearly fails.
  */
 const judgeCanary = (windows: ServiceWindows, previous: ServiceAnswer | null): ServiceAnswer['canary'] => {
-  const { usualRatio, limit, dispersion, stable, canary, canarySinceOnset } = windows;
-  if (previous?.canary === 'degraded' && !hasRecovered(canary, usualRatio, previous.ratio)) return 'degraded';
-
-  const isClearlyDegraded = (counts: RequestCounts): boolean =>
-    counts.failures >= MIN_FAILURES.alone && isClearlyAbove(counts, limit, dispersion);
-  // Either window can rule out chance, but a canary whose newest scrapes are within the limit is not degraded.
-  const isFailingNow = computeFailureRatio(canary) > limit;
-  if (isFailingNow && [canary, canarySinceOnset].some(isClearlyDegraded)) return 'degraded';
-  if (previous?.canary === 'healthy') return 'healthy';
-
-  const isWithinLimit = computeFailureRatio(canarySinceOnset) <= limit;
-  const stableRatio = Math.min(MAX_COMPARED_RATIO, computeFailureRatio(stable));
-  // Differing from stable only counts while stable is clearly broken, and not while it has too few requests to tell.
-  const isUnlikeStable =
-    isStableBroken(windows) && scoreDistance(canarySinceOnset, stableRatio, dispersion) >= MIN_LOG_ODDS_HEALTHY;
-  return isWithinLimit && isUnlikeStable ? 'healthy' : 'unknown';
+  const { usualRatio, canary } = windows;
+  const isStillDegraded = previous?.canary === 'degraded' && !hasRecovered(canary, usualRatio, previous.ratio);
+  if (isStillDegraded || isCanaryClearlyDegraded(windows)) return 'degraded';
+  return previous?.canary === 'healthy' || isCanaryClearlyHealthy(windows) ? 'healthy' : 'unknown';
 };
 
 /**

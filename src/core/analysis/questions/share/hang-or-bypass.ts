@@ -1,6 +1,6 @@
 // A canary can have fewer responses than its weight should yield for two reasons. A request that hangs is nobody's, so
 // it is missing from the service's total. A request that bypasses the route is stable's. Each score here is a
-// log-likelihood ratio.
+// log-likelihood ratio. A score of hangs against a bypass is positive for hangs, and negative for a bypass.
 
 import type { Doubt } from '../../../../base/model/recheck.ts';
 import { sumBy } from '../../../../base/util/sums.ts';

@@ -6,7 +6,7 @@ import { formatCount, formatRatio } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { scorePoissonShortfall } from '../../statistics/poisson.ts';
 import { MIN_ANSWERED_SHARE } from '../../statistics/tolerances.ts';
-import { buildFailure, holdForEvidence, type StepProgress } from '../answer.ts';
+import { buildFailure, holdForEvidence, pickWorstAnswer, type StepProgress } from '../answer.ts';
 import {
   type ServiceTotal,
   scoreHangsByShare,
@@ -84,13 +84,12 @@ const fitServiceTotals = ({ split, windows, withoutCanary }: ShortfallCounts): r
 
 /** How strongly a shortfall points to hangs, and not to requests that bypass the route. */
 interface HangEvidence {
+  /** The log-likelihood ratio, which is positive for hangs and negative for a bypass. */
   readonly logOdds: number;
   /** True if the evidence comes from the rise of the canary's share, which no drift of the traffic can explain. */
   readonly isFromShare: boolean;
   readonly hasTotalFallen: boolean;
   readonly newest: ServiceTotal;
-  /** The share of all requests that hang at the current weight, if the shortfall hangs. */
-  readonly missingShare: number;
 }
 
 /**
@@ -99,7 +98,7 @@ interface HangEvidence {
  * an experiment would have nothing to observe.
  */
 const weighHangs = (counts: ShortfallCounts): HangEvidence | null => {
-  const { split, windows, withoutCanary, weight } = counts;
+  const { split, windows, withoutCanary } = counts;
   const totals = fitServiceTotals(counts);
   const newest = totals.at(-1);
   if (newest === undefined || newest.responses === 0 || newest.requests === newest.responses) return null;
@@ -108,17 +107,16 @@ const weighHangs = (counts: ShortfallCounts): HangEvidence | null => {
   // The share follows the weight only if single requests are split.
   const byShare = split === 'requests' ? scoreHangsByShare(windows) : 0;
   const isFromShare = byShare >= Math.max(byTotals, SHORTFALL_LOG_ODDS.likely);
-  // With sticky sessions, only a part of the shortfall hangs, which the fitted total has. Otherwise all of it does, and
-  // a canary that misses half of its responses at a weight of 20% loses 10% of all requests.
+  const hasTotalFallen = byTotals >= KNOWN_CAUSE_LOG_ODDS;
+  return { logOdds: isFromShare ? byShare : byTotals, isFromShare, hasTotalFallen, newest };
+};
+
+/** Returns the share of all requests that would hang: 10% if the canary misses half of its responses at 20% weight. */
+const estimateMissingShare = ({ split, windows, weight }: ShortfallCounts, { newest }: HangEvidence): number => {
+  // With sticky sessions, only a part of the shortfall hangs, which the fitted total has.
+  if (split === 'sessions') return 1 - newest.responses / newest.requests;
   const { answered, due } = sumResponses(windows);
-  const missingShare = split === 'sessions' ? 1 - newest.responses / newest.requests : weight * (1 - answered / due);
-  return {
-    logOdds: isFromShare ? byShare : byTotals,
-    isFromShare,
-    hasTotalFallen: byTotals >= KNOWN_CAUSE_LOG_ODDS,
-    newest,
-    missingShare,
-  };
+  return weight * (1 - answered / due);
 };
 
 /** A smaller fall of the service's total could be a drift of the traffic. */
@@ -127,8 +125,10 @@ const MIN_MISSING_SHARE = 0.06;
 const MIN_LOG_ODDS_PER_MINUTE = 3;
 
 /** True if a minute at this weight would give enough evidence of hangs. If not, a higher weight shows them sooner. */
-const canWeightShowHangs = ({ windows, withoutCanary }: ShortfallCounts, evidence: HangEvidence): boolean => {
-  const { newest, missingShare, isFromShare } = evidence;
+const canWeightShowHangs = (counts: ShortfallCounts, evidence: HangEvidence): boolean => {
+  const { windows, withoutCanary } = counts;
+  const { newest, isFromShare } = evidence;
+  const missingShare = estimateMissingShare(counts, evidence);
   const hasEarlierTotal = withoutCanary !== null || windows.length > 1;
   if (!hasEarlierTotal || missingShare < MIN_MISSING_SHARE) return false;
   // Evidence from the share is already strong, and does not depend on how precise the total is.
@@ -149,14 +149,16 @@ const isWeightMeasured = ({ msAtWeight, scrapeMs }: ShortfallCounts, { hasTotalF
   msAtWeight >= (hasTotalFallen ? 1 : 2) * scrapeMs;
 
 /** Returns a text such as "the canary served 60 of about 100 requests. The others may get no response". */
-const describeShortfall = ({ split, windows }: ShortfallCounts, evidence: HangEvidence): string => {
-  const { answered, due } = sumResponses(windows);
+const describeShortfall = (counts: ShortfallCounts, evidence: HangEvidence): string => {
+  const { answered, due } = sumResponses(counts.windows);
   const state = `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests`;
   if (!evidence.hasTotalFallen) return `${state}. The others may get no response`;
   const formatShare = (share: number): string => formatRatio(Number(share.toFixed(2)));
   // With sticky sessions the canary's own number of requests is unknown, so the share is that of the whole service.
   const missing =
-    split === 'sessions' ? `${formatShare(evidence.missingShare)} of all requests` : formatShare(1 - answered / due);
+    counts.split === 'sessions'
+      ? `${formatShare(estimateMissingShare(counts, evidence))} of all requests`
+      : formatShare(1 - answered / due);
   return `${state}. The service's total fell too, so about ${missing} seem to get no response`;
 };
 
@@ -166,31 +168,48 @@ const isKnownBypass = ({ logOdds }: HangEvidence): boolean => logOdds <= -KNOWN_
 const toEvidenceScore = ({ logOdds }: HangEvidence): number =>
   HANG_EVIDENCE_WEIGHT * Math.exp(Math.min(MAX_LOG_ODDS, logOdds));
 
+interface Shortfall {
+  readonly counts: ShortfallCounts;
+  /** The log-likelihood ratio that responses are missing, whatever the cause. */
+  readonly logOdds: number;
+  readonly hangs: HangEvidence;
+}
+
+const buildHangFailure = (counts: ShortfallCounts, hangs: HangEvidence): MetricVerdict => ({
+  ...buildFailure('unanswered', describeShortfall(counts, hangs)),
+  recheckCause: toHangDoubt(hangs.newest),
+});
+
+/** Fails the canary if hangs are evident at this weight, and holds while it may yet show them. Otherwise null. */
+const answerByWeight = ({ counts, logOdds, hangs }: Shortfall, progress: StepProgress): MetricVerdict | null => {
+  const canWeightDecide = logOdds >= SHORTFALL_LOG_ODDS.likely && canWeightShowHangs(counts, hangs);
+  if (!canWeightDecide) return null;
+  const evidenceScore = toEvidenceScore(hangs);
+  const areHangsEvident = isWeightMeasured(counts, hangs) && evidenceScore >= progress.rollbackOdds;
+  if (areHangsEvident) return { ...buildHangFailure(counts, hangs), evidenceScore };
+  // With sticky sessions a good canary has a shortfall too, so only a fall of the total is worth a hold.
+  if (counts.split === 'sessions' && !hangs.hasTotalFallen) return null;
+  return holdForEvidence(describeShortfall(counts, hangs), progress);
+};
+
+/** Holds the last step, which no higher weight follows, and then asks for a control. Null if none could decide. */
+const answerInLastStep = ({ counts, logOdds, hangs }: Shortfall, progress: StepProgress): MetricVerdict | null => {
+  // A control's share only follows from the weight if single requests are split.
+  if (counts.split !== 'requests' || !counts.canRunControl) return null;
+  const isControlDue = progress.isOver && isWeightMeasured(counts, hangs) && logOdds >= SHORTFALL_LOG_ODDS.clear;
+  return isControlDue ? buildHangFailure(counts, hangs) : holdForEvidence(describeShortfall(counts, hangs), progress);
+};
+
 /**
- * Answers whether some of the canary's requests hang:
- * - `failed`, with a doubt for an experiment, if hangs are evident or the last step ends with a clear shortfall.
- * - `held` while the current weight or a coming control may yet show the cause, until the time for holds is used up.
- * - null if the canary has its share, if the shortfall bypasses the route, or if nothing can show its cause now.
+ * Answers whether some of the canary's requests hang. A failure has a doubt, which an experiment settles. Returns null
+ * if the canary has its share, if the shortfall bypasses the route, or if nothing can show its cause now.
  */
 export const answerShortfall = (counts: ShortfallCounts, progress: StepProgress): MetricVerdict | null => {
-  const shortfallLogOdds = measureShortfall(counts);
-  if (shortfallLogOdds < SHORTFALL_LOG_ODDS.suspect) return null;
+  const logOdds = measureShortfall(counts);
+  if (logOdds < SHORTFALL_LOG_ODDS.suspect) return null;
   const hangs = weighHangs(counts);
   if (hangs === null || isKnownBypass(hangs)) return null;
-
-  const explanation = describeShortfall(counts, hangs);
-  const canWeightDecide = shortfallLogOdds >= SHORTFALL_LOG_ODDS.likely && canWeightShowHangs(counts, hangs);
-  // No higher weight follows the last step. A control can decide instead, if its share follows from the weight.
-  const canControlDecide = progress.isLastStep && counts.split === 'requests' && counts.canRunControl;
-
-  if (isWeightMeasured(counts, hangs)) {
-    const failure = { ...buildFailure('unanswered', explanation), recheckCause: toHangDoubt(hangs.newest) };
-    const evidenceScore = toEvidenceScore(hangs);
-    if (canWeightDecide && evidenceScore >= progress.rollbackOdds) return { ...failure, evidenceScore };
-    if (canControlDecide && progress.isOver && shortfallLogOdds >= SHORTFALL_LOG_ODDS.clear) return failure;
-  }
-
-  // With sticky sessions a good canary has a shortfall too, so only a fall of the total is worth a hold.
-  const isWorthHolding = canWeightDecide && (counts.split !== 'sessions' || hangs.hasTotalFallen);
-  return isWorthHolding || canControlDecide ? holdForEvidence(explanation, progress) : null;
+  const shortfall = { counts, logOdds, hangs };
+  const byWeight = answerByWeight(shortfall, progress);
+  return progress.isLastStep ? pickWorstAnswer(byWeight, answerInLastStep(shortfall, progress)) : byWeight;
 };

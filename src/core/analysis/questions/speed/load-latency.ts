@@ -112,29 +112,28 @@ const hasStayedSlow = (earlier: LoadMeans, later: LoadMeans, standardErrors: num
   return later.canary - later.stable - standardErrors * errorMs >= fadedMs;
 };
 
+/** True if a slowdown has not faded in enough rounds. A gross one needs fewer, and gets no allowance for noise. */
+const isSlowdownLasting = (earlier: LoadMeans, later: LoadMeans, windowCount: number): boolean => {
+  const rounds = earlier.rounds + later.rounds;
+  const isGross = later.canary >= RELEVANT_SLOWDOWN.gross * later.stable;
+  if (isGross) return rounds >= MIN_ROUNDS.gross && hasStayedSlow(earlier, later, 0);
+  const standardErrors = TREND_STANDARD_ERRORS[windowCount < MAX_LATENCY_WINDOWS ? 'early' : 'late'];
+  return rounds >= MIN_ROUNDS.moderate && hasStayedSlow(earlier, later, standardErrors);
+};
+
 /** A `warming` slowdown holds the weight, and a `lasting` one fails the canary. `means` are the recent ones. */
 export interface LoadSlowdown {
   readonly kind: 'warming' | 'lasting';
   readonly means: LoadMeans;
 }
 
-/**
- * Returns the slowdown in the later half of the windows, or null if it is within the tolerances. It is `lasting` if it
- * has not faded since the earlier half. A gross one needs fewer rounds for that, and gets no allowance for noise.
- */
+/** Returns the slowdown in the later half of the windows, or null if it is within the tolerances. */
 export const findLoadSlowdown = (windows: readonly LatencyWindow[]): LoadSlowdown | null => {
   const middle = Math.floor(windows.length / 2);
   const earlier = computeLoadMeans(windows.slice(0, middle));
   const later = computeLoadMeans(windows.slice(middle));
   if (later === null || !isSlower(later)) return null;
   // A single window has no earlier half, so it cannot show whether the slowdown fades.
-  if (earlier === null) return { kind: 'warming', means: later };
-
-  const rounds = earlier.rounds + later.rounds;
-  const isGross = later.canary >= RELEVANT_SLOWDOWN.gross * later.stable;
-  const standardErrors = TREND_STANDARD_ERRORS[windows.length < MAX_LATENCY_WINDOWS ? 'early' : 'late'];
-  const isLasting = isGross
-    ? rounds >= MIN_ROUNDS.gross && hasStayedSlow(earlier, later, 0)
-    : rounds >= MIN_ROUNDS.moderate && hasStayedSlow(earlier, later, standardErrors);
+  const isLasting = earlier !== null && isSlowdownLasting(earlier, later, windows.length);
   return { kind: isLasting ? 'lasting' : 'warming', means: later };
 };

@@ -5,8 +5,7 @@ import { formatCount, formatNumber, quoteRouteLabel } from '../../../../base/uti
 import { sumBy } from '../../../../base/util/sums.ts';
 import { getMsPerHistogramUnit } from '../../counting/histograms.ts';
 import { RELEVANT_SLOWDOWN } from '../../statistics/tolerances.ts';
-import type { RouteLatency } from '../../windows/route-latencies.ts';
-import { computeAddedLatency, listRouteLatencies } from '../../windows/route-latencies.ts';
+import { computeAddedLatency, listRouteLatencies, type RouteLatency } from '../../windows/route-latencies.ts';
 import type { AnalysisContext, ScoredMetric } from '../scored-metric.ts';
 import { ALL_ROUTES, compareMeanLatency } from './mean-latency.ts';
 import { getMeanSlowdown, MIN_SLOWDOWN_REQUESTS } from './slowdown.ts';

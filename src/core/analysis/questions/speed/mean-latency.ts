@@ -11,10 +11,7 @@ import {
   VARIANCE_KEYS,
 } from '../../windows/latency-profiles.ts';
 
-/**
- * The minimum standard deviation of latency, as a share of the mean. A histogram hides the spread of requests that all
- * fall into one bucket.
- */
+/** The least standard deviation of latency, as a share of the mean. A histogram hides the spread within a bucket. */
 const MIN_RELATIVE_SPREAD = 0.25;
 /** Without buckets the spread is unknown. It is assumed to equal the mean, as in an exponential distribution. */
 const SPREAD_WITHOUT_BUCKETS = 1;
@@ -102,10 +99,7 @@ export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison 
   return routes.length === 0 ? null : combineRouteLatencies(routes);
 };
 
-/**
- * Returns the total extra latency that the pods' warm-up may explain, in the histogram's unit. It may all be in a few
- * very slow requests.
- */
+/** Returns the total extra latency, in the histogram's unit, that a warm-up may add to many requests or to a few. */
 export const computeWarmUpAllowance = (profile: RouteCounts): number => {
   const multiplesOfMean = getRouteCount(profile, WARM_UP_KEY, ALL_ROUTES);
   return multiplesOfMean === 0 ? 0 : multiplesOfMean * (compareMeanLatency(profile)?.referenceMean ?? 0);

@@ -44,10 +44,7 @@ export type Slowdown =
   /** Too many requests exceed the user's `bound`, or a bucket bound that the other version's requests stay below. */
   | { readonly kind: 'tail' };
 
-/**
- * The state of a latency slowdown. A `warming` slowdown may come from cold pods, so it delays the next step but cannot
- * cause a rollback. A `lasting` one can.
- */
+/** A `warming` slowdown may come from cold pods, so it only delays the next step. A `lasting` one can roll back. */
 export type SlowdownState =
   { readonly kind: 'none' } | { readonly kind: 'warming' | 'lasting'; readonly slowdown: Slowdown };
 
@@ -318,36 +315,38 @@ export interface SlowdownContext {
   readonly routeFactors?: WarmUp['routeFactors'];
 }
 
+type SlowdownFinder = (profile: RouteCounts, threshold: SlowdownThreshold) => Slowdown | null;
+
+/** Returns a slowdown of the recent requests, or of all requests if the recent ones look slow but are too few. */
+const findCurrentSlowdown = (find: SlowdownFinder, profiles: LatencyProfiles, threshold: SlowdownThreshold) => {
+  const recent = find(profiles.decayedCounts, threshold);
+  if (recent !== null) return { slowdown: recent, usesAllRequests: false };
+  const doRecentRequestsLookSlow = find(profiles.decayedCounts, { ...threshold, certainty: 'estimated' }) !== null;
+  const overall = doRecentRequestsLookSlow ? find(profiles.allCounts, threshold) : null;
+  return overall === null ? null : { slowdown: overall, usesAllRequests: true };
+};
+
 /**
- * Returns whether the subject has a slowdown that matters, and whether it lasts. The first profile to show one decides:
- * 1. `settledCounts` has the requests since the pods last got faster. A confirmed slowdown there is `lasting` at once.
- * 2. `decayedCounts` has the recent requests. A slowdown there is `warming` until the maximum hold time has elapsed.
- * 3. `allCounts` takes the place of the recent requests if these look slow, but are too few to be significant.
- * No slowdown is `lasting` while the pods may still warm up.
+ * Returns whether the subject has a slowdown that matters, and whether it lasts. It can only last once the pods are
+ * warm: at once if it is confirmed since they last got faster (`settledCounts`), and otherwise after the maximum hold.
  */
 export const classifySlowdown = (
   spec: PlannedLatency,
-  { decayedCounts, allCounts, settledCounts }: LatencyProfiles,
+  profiles: LatencyProfiles,
   context: SlowdownContext,
 ): SlowdownState => {
   const { latencyBounds, mayStillWarmUp, hasPodWarmedUp, hasReachedMaxHold } = context;
-  const find = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null =>
-    findRelevantSlowdown(spec, latencyBounds, profile, threshold);
+  const find: SlowdownFinder = (profile, threshold) => findRelevantSlowdown(spec, latencyBounds, profile, threshold);
   const confirmed = buildSlowdownThreshold(spec, context.repairedShares ?? NO_REPAIRS, context.routeFactors);
-  const settledSlowdown = mayStillWarmUp ? null : find(settledCounts, confirmed);
+  const settledSlowdown = mayStillWarmUp ? null : find(profiles.settledCounts, confirmed);
   if (settledSlowdown !== null) return { kind: 'lasting', slowdown: settledSlowdown };
 
   // A suspicion is enough to hold the weight, and repairs lose their excuse at the first excess of slow requests. After
   // the hold, a slowdown can fail the rollout, so it must be confirmed.
   const suspected: SlowdownThreshold = { ...confirmed, certainty: 'suspected', minUnrepairedScore: 0 };
-  const threshold = hasReachedMaxHold ? confirmed : suspected;
-  const canBeLasting = hasReachedMaxHold && !mayStillWarmUp;
-  const recentSlowdown = find(decayedCounts, threshold);
-  if (recentSlowdown !== null) return { kind: canBeLasting ? 'lasting' : 'warming', slowdown: recentSlowdown };
-
-  const doRecentRequestsLookSlow = find(decayedCounts, { ...threshold, certainty: 'estimated' }) !== null;
-  const slowdown = doRecentRequestsLookSlow ? find(allCounts, threshold) : null;
-  if (slowdown === null) return { kind: 'none' };
-  // If a pod has warmed up, `allCounts` includes its slow start, which cannot show that a slowdown lasts.
-  return { kind: canBeLasting && !hasPodWarmedUp ? 'lasting' : 'warming', slowdown };
+  const current = findCurrentSlowdown(find, profiles, hasReachedMaxHold ? confirmed : suspected);
+  if (current === null) return { kind: 'none' };
+  const includesSlowStart = current.usesAllRequests && hasPodWarmedUp;
+  const isLasting = hasReachedMaxHold && !mayStillWarmUp && !includesSlowStart;
+  return { kind: isLasting ? 'lasting' : 'warming', slowdown: current.slowdown };
 };

@@ -21,8 +21,7 @@ import {
   countSymptom,
   countUnsuccessfulResponses,
 } from '../../counting/service-counts.ts';
-import type { EvidenceSettings } from '../../statistics/evidence.ts';
-import { buildSimpleSettings, scoreTotals } from '../../statistics/evidence.ts';
+import { buildSimpleSettings, type EvidenceSettings, scoreTotals } from '../../statistics/evidence.ts';
 import { hasFailureRatioRisen } from '../../statistics/poisson.ts';
 import { compareResponseCounts, type ResponseComparison } from '../../windows/responses.ts';
 import { selectCountedResponses } from '../counted-requests.ts';
@@ -142,10 +141,17 @@ const describeClientErrors = (symptom: Symptom, status: string, reported: Metric
 /** The report names the narrowest test that has this share of the largest excess. */
 const MIN_SHARE_OF_EXCESS = 0.75;
 
+/** Returns a symptom's test if it exceeds the neutral score of 1 and its errors have cost successes, or else null. */
+const testSymptom = (steps: readonly StepResponses[], symptom: Symptom, dispersion: number) => {
+  const count = (counts: RouteCounts): number => countSymptom(counts, symptom);
+  const settings = buildSimpleSettings(CLIENT_ERROR_TOLERANCE, dispersion);
+  const comparison: ClientErrorComparison = { ...compareWithPooledStable(steps, count, settings), symptom };
+  return comparison.evidenceScore > 1 && hasLostSuccesses(steps, comparison) ? comparison : null;
+};
+
 /**
  * Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. The
- * score is the mean over all tests, so that a service with many routes has no more false alarms. A test adds 0 to
- * that mean unless it exceeds the neutral score of 1, and its errors have cost successes.
+ * score is the mean over all tests, with 0 for those without a finding, so that more routes cause no more false alarms.
  */
 export const findClientErrorEvidence = (
   metric: Pick<MetricState, 'responsesByStep' | 'counts' | 'assumedProbeCounts'>,
@@ -154,14 +160,8 @@ export const findClientErrorEvidence = (
   const { responsesByStep: steps = [] } = metric;
   const canary = addRouteCounts(steps.map((step) => step.canary));
   const symptoms = listClientErrorSymptoms(canary, addRouteCounts(steps.map((step) => step.stable)), byRoute);
-  const comparisons: ClientErrorComparison[] = [];
-  for (const symptom of symptoms) {
-    if (countSymptom(canary, symptom) < MIN_CLIENT_ERRORS) continue;
-    const count = (counts: RouteCounts): number => countSymptom(counts, symptom);
-    const settings = buildSimpleSettings(CLIENT_ERROR_TOLERANCE, dispersion);
-    const comparison = { ...compareWithPooledStable(steps, count, settings), symptom };
-    if (comparison.evidenceScore > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
-  }
+  const frequentSymptoms = symptoms.filter((symptom) => countSymptom(canary, symptom) >= MIN_CLIENT_ERRORS);
+  const comparisons = frequentSymptoms.flatMap((symptom) => testSymptom(steps, symptom, dispersion) ?? []);
   const maxExcess = Math.max(...comparisons.map(({ excess }) => excess));
   const finding = comparisons.find(({ excess }) => excess >= MIN_SHARE_OF_EXCESS * maxExcess);
   if (finding === undefined) return null;

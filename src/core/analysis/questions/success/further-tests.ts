@@ -3,6 +3,7 @@
 import type { CountsByVersion, Evidence, RequestCounts } from '../../../../base/model/evidence.ts';
 import type { UnsharedLogErrors } from '../../../../base/model/logs.ts';
 import type { MetricVerdict } from '../../../../base/model/metric.ts';
+import type { Doubt } from '../../../../base/model/recheck.ts';
 import { formatDuration, formatRate } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { toStreamCountName } from '../../counting/service-counts.ts';
@@ -15,15 +16,11 @@ import {
   scoreTotals,
 } from '../../statistics/evidence.ts';
 import { hasFailureRatioRisen, scoreHigherRate, toFailureRate } from '../../statistics/poisson.ts';
-import type { StepProgress } from '../answer.ts';
-import { buildFailure, holdForEvidence } from '../answer.ts';
-import { formatEvidenceScore, formatFailureRates } from '../verdict-text.ts';
+import { buildFailure, holdForEvidence, type StepProgress } from '../answer.ts';
+import { formatFailureRates, formatScoreAndThreshold } from '../verdict-text.ts';
 
 /** These tests add to the false positives of the main comparison, so their scores count only for this part. */
 const FURTHER_TEST_WEIGHT = 1 / 3;
-
-const formatScore = (score: number, { rollbackOdds }: StepProgress): string =>
-  `Evidence score ${formatEvidenceScore(score)}; rollback threshold ${rollbackOdds}`;
 
 export interface HistoryCounts {
   /** The evidence of this rollout, with the settings of its test. */
@@ -42,6 +39,12 @@ const MIN_SCORE_WITHOUT_HISTORY = { toHold: 1, toFail: 1.5 } as const;
 /** An error metric has a single sequential test, whose failed requests a recheck counts. */
 const ERROR_STREAM_INDEX = 0;
 
+/** If the new version is not the cause, the whole service fails as often at weight 0 as the canary has. */
+const toErrorDoubt = (canary: RequestCounts, stable: RequestCounts): Doubt => {
+  const levels = { degradedLevel: computeFailureRatio(canary), healthyLevel: computeFailureRatio(stable) };
+  return { signal: 'errors', countKind: toStreamCountName(ERROR_STREAM_INDEX), route: null, ...levels };
+};
+
 /**
  * Holds or fails a canary that fails more often than stable does in this rollout and its history together. With little
  * traffic and a high weight, stable alone has too few requests to show that it does not fail. An incident may have
@@ -57,21 +60,16 @@ export const answerAgainstHistory = (counts: HistoryCounts, progress: StepProgre
   if (evidenceScore < progress.holdOdds || scoreWithoutHistory < MIN_SCORE_WITHOUT_HISTORY.toHold) return null;
 
   const past = `In the ${formatDuration(counts.historyMs)} before the rollout, stable failed ${formatRate(history.failures, history.requests)}`;
-  const explanation = `${counts.ratesText}. ${past}. ${formatScore(evidenceScore, progress)}`;
+  const explanation = `${counts.ratesText}. ${past}. ${formatScoreAndThreshold(evidenceScore, progress.rollbackOdds)}`;
   const isConclusive =
     evidenceScore >= progress.rollbackOdds &&
     scoreWithoutHistory >= MIN_SCORE_WITHOUT_HISTORY.toFail &&
     canary.failures >= counts.minFailures;
   // The main comparison needs no recheck, so it has until the end of the step.
-  if (!isConclusive || !progress.isOver) {
-    const holdText = `${explanation}. The weight is held until the evidence is conclusive and the step is over`;
-    return holdForEvidence(holdText, progress, evidenceScore);
-  }
-  // If the new version is not the cause, the whole service fails as often as the canary has.
-  const levels = { degradedLevel: computeFailureRatio(canary), healthyLevel: computeFailureRatio(stable) };
-  const countKind = toStreamCountName(ERROR_STREAM_INDEX);
-  const recheckCause = { signal: 'errors', countKind, route: null, ...levels } as const;
-  return { kind: 'failed', evidenceScore, explanation, recheckCause };
+  if (isConclusive && progress.isOver)
+    return { kind: 'failed', evidenceScore, explanation, recheckCause: toErrorDoubt(canary, stable) };
+  const holdText = `${explanation}. The weight is held until the evidence is conclusive and the step is over`;
+  return holdForEvidence(holdText, progress, evidenceScore);
 };
 
 /** The canary may have this multiple of stable's 5xx responses that `failures` does not count. */
@@ -97,7 +95,9 @@ export const answerUncountedErrors = (
   const settings = buildSimpleSettings(UNCOUNTED_ERROR_TOLERANCE, dispersion);
   const evidenceScore = FURTHER_TEST_WEIGHT * scoreTotals(canary, stable, settings);
   if (evidenceScore < progress.holdOdds) return null;
-  const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. ${formatScore(evidenceScore, progress)}. Check the \`failures\` selector`;
+  const finding = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}`;
+  const score = formatScoreAndThreshold(evidenceScore, progress.rollbackOdds);
+  const explanation = `${finding}. ${score}. Check the \`failures\` selector`;
   if (evidenceScore >= progress.rollbackOdds) return { kind: 'failed', evidenceScore, explanation };
   return holdForEvidence(explanation, progress, evidenceScore);
 };

@@ -1,6 +1,6 @@
 // Compares the error events of both versions with the sequential test. See docs/metrics/logs.md.
 
-import type { LogCounts, LogsReading, LogsState, VersionLogCounts } from '../../../../base/model/logs.ts';
+import type { LogCounts, LogsReading, LogsState, PodLogCounts, VersionLogCounts } from '../../../../base/model/logs.ts';
 import type { MetricVerdict } from '../../../../base/model/metric.ts';
 import { formatCount, formatDuration, formatNumber } from '../../../../base/util/format.ts';
 import { sumBy } from '../../../../base/util/sums.ts';
@@ -13,13 +13,10 @@ import {
   updateEvidence,
 } from '../../statistics/evidence.ts';
 import { buildVerdict } from '../answer.ts';
-import { formatEvidenceScore } from '../verdict-text.ts';
+import { formatScoreAndThreshold } from '../verdict-text.ts';
 
 export const LOG_READ_INTERVAL_MS: Ms = 10_000;
-/**
- * The number of pods in one read. More of stable's are read, because a precise reference makes each canary error
- * stronger evidence.
- */
+/** More of stable's pods are read, because a precise reference makes each canary error stronger evidence. */
 export const MAX_PODS_PER_READ: Readonly<Record<VersionRole, number>> = { canary: 2, stable: 4 };
 
 /** The canary may log this many times as many errors as stable, because pods do not get equal shares of the work. */
@@ -97,13 +94,13 @@ const addLogCounts = (a: CountsByVersion, b: CountsByVersion): CountsByVersion =
 const computeCanaryPodLoad = (canaryPods: number, stablePods: number, { trafficShare }: LogsContext): number =>
   trafficShare === null ? 1 : Math.max(1, trafficShare / canaryPods / ((1 - trafficShare) / stablePods));
 
-/** Returns the evidence after one more read, which covered `ms` of each pod's log. */
+/** Returns the divisor that caps a pod's burst, and undoes the extrapolation of a partly read log's errors. */
+const computeErrorDivisor = ({ errors, coverage }: PodLogCounts): number =>
+  Math.max(errors / MAX_ERRORS_PER_POD_AND_READ, 1 / coverage);
+
+/** Returns the evidence after one more read, which covered `ms` of each pod's log. All pods are scaled down alike. */
 const addReadToEvidence = ({ evidence }: LogsState, { canary, stable }: PodLogs, ms: Ms, context: LogsContext) => {
-  // A partly read log's errors were extrapolated by `1 / coverage`. Undoing that keeps one from counting as several.
-  const divisor = Math.max(
-    1,
-    ...[...canary.pods, ...stable.pods].flatMap((pod) => [pod.errors / MAX_ERRORS_PER_POD_AND_READ, 1 / pod.coverage]),
-  );
+  const divisor = Math.max(1, ...[...canary.pods, ...stable.pods].map(computeErrorDivisor));
   // The test compares each version's share of the errors with its share of `requests`. Logs have none, so the pod time
   // that was read takes their place, weighted by each pod's load.
   const load = computeCanaryPodLoad(canary.readyPods, stable.readyPods, context);
@@ -162,7 +159,8 @@ export const formatLogErrorRates = ({ canary, stable }: CountsByVersion): string
 export const computeLogsVerdict = (state: LogsState, context: LogsContext): MetricVerdict => {
   const ownScore = computeLogsScore(state.evidence, context);
   const evidenceScore = LOGS_WEIGHT * ownScore;
-  const explanation = `${formatLogErrorRates(state.totalCounts)}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${context.rollbackOdds}`;
+  const rates = formatLogErrorRates(state.totalCounts);
+  const explanation = `${rates}. ${formatScoreAndThreshold(evidenceScore, context.rollbackOdds)}`;
   if (evidenceScore >= context.rollbackOdds) return { kind: 'failed', evidenceScore, explanation };
   if (state.readFailure !== null) return buildVerdict('pending', state.readFailure.why);
 
@@ -173,7 +171,7 @@ export const computeLogsVerdict = (state: LogsState, context: LogsContext): Metr
     return { kind: 'held', evidenceScore, explanation };
   if (canary.errors + canary.otherLines === 0 && stable.otherLines >= MIN_LINES_OF_BUSY_STABLE) {
     const silence = `the canary logged nothing while stable logged ${formatCount(stable.otherLines)} lines. It may be idle or stuck`;
-    return { kind: 'ignored', evidenceScore: null, explanation: silence };
+    return buildVerdict('ignored', silence);
   }
-  return { kind: 'pass', evidenceScore, explanation: formatLogErrorRates(state.totalCounts) };
+  return { kind: 'pass', evidenceScore, explanation: rates };
 };

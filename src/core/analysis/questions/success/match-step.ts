@@ -7,8 +7,7 @@ import { formatFailureRates } from '../verdict-text.ts';
 
 /**
  * An A/B test's cohort is analysed in batches of this many requests, so that an hour of successes cannot hide failures
- * in the last minute. Even at a normal error rate of 20%, half of a batch fails by chance only twice in a million
- * times.
+ * in the last minute. Even at a normal error rate of 20%, half of a batch fails by chance only twice in a million.
  */
 const REQUESTS_PER_BATCH = 50;
 
@@ -29,11 +28,12 @@ export const analyseMatchStep = (spec: PlannedMetric | undefined, metric: Metric
   const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
   const ignored = { ...metric, verdict: buildVerdict('ignored', NOT_ANALYSED_TEXT) };
   if (spec?.kind !== 'counted' || canary === null || stable === null) return ignored;
-  if (!areMostMatchedUsersFailing(canary, stable)) {
-    if (canary.requests < REQUESTS_PER_BATCH) return ignored;
-    const withEmptyBatch = metric.streams.map((stream) => ({ ...stream, pending: { stable: null, canary: null } }));
-    return { ...ignored, streams: withEmptyBatch };
+  if (areMostMatchedUsersFailing(canary, stable)) {
+    const rates = formatFailureRates({ canary, stable });
+    const explanation = `${rates} in the latest requests. The canary fails for most of the cohort`;
+    return { ...metric, verdict: buildVerdict('failed', explanation) };
   }
-  const explanation = `${formatFailureRates({ canary, stable })} in the latest requests. The canary fails for most of the cohort`;
-  return { ...metric, verdict: { kind: 'failed', evidenceScore: null, explanation } };
+  if (canary.requests < REQUESTS_PER_BATCH) return ignored;
+  const withEmptyBatch = metric.streams.map((stream) => ({ ...stream, pending: { stable: null, canary: null } }));
+  return { ...ignored, streams: withEmptyBatch };
 };

@@ -49,27 +49,23 @@ export const formatRouteErrorRates = (counts: MetricState['counts'], route: stri
 
 type RouteComparison = ResponseComparison & { readonly route: string };
 
-/**
- * Finds the route with the most evidence of a regression, or null if the canary served fewer than two routes. A route's
- * score is the mean of the usual test and the test for a broken route, and a mean of evidence scores is one too. It is
- * divided by the number of routes, as Bonferroni's correction for multiple tests.
- */
+/** A route's score is the mean of the usual test and the test for a broken route, and thus an evidence score too. */
+const compareRoute = (steps: readonly StepResponses[], route: string, dispersion: number): RouteComparison => {
+  const select = (counts: RouteCounts): RequestCounts => countRouteRequests(counts, route);
+  const usual = compareResponseCounts(steps, select, buildSimpleSettings(ROUTE_TOLERANCE, dispersion));
+  const brokenLogOdds = sumBy(steps, (step) => scoreBrokenRoute(select(step.canary), select(step.stable)) / dispersion);
+  const brokenOdds = Math.min(MAX_EVIDENCE_SCORE, Math.exp(brokenLogOdds));
+  return { ...usual, evidenceScore: (usual.evidenceScore + brokenOdds) / 2, route };
+};
+
+/** Finds the route with the most evidence of a regression, or null if the canary served fewer than two routes. */
 export const findWorstRoute = (steps: readonly StepResponses[], dispersion: number): RouteComparison | null => {
   const routes = listCountedRoutes(addRouteCounts(steps.map(({ canary }) => canary)));
-  const comparisons = routes.map((route) => {
-    const selectCounts = (counts: RouteCounts): RequestCounts => countRouteRequests(counts, route);
-    const comparison = compareResponseCounts(steps, selectCounts, buildSimpleSettings(ROUTE_TOLERANCE, dispersion));
-    const brokenLogOdds = sumBy(
-      steps,
-      ({ canary, stable }) => scoreBrokenRoute(selectCounts(canary), selectCounts(stable)) / dispersion,
-    );
-    const brokenOdds = Math.min(MAX_EVIDENCE_SCORE, Math.exp(brokenLogOdds));
-    return { ...comparison, evidenceScore: (comparison.evidenceScore + brokenOdds) / 2, route };
-  });
+  const comparisons = routes.map((route) => compareRoute(steps, route, dispersion));
   const [worst] = comparisons.sort((a, b) => b.evidenceScore - a.evidenceScore);
-  return worst === undefined || routes.length < 2
-    ? null
-    : { ...worst, evidenceScore: worst.evidenceScore / routes.length };
+  if (worst === undefined || routes.length < 2) return null;
+  // This is Bonferroni's correction for picking the highest of several scores.
+  return { ...worst, evidenceScore: worst.evidenceScore / routes.length };
 };
 
 export const findRouteErrorEvidence = (
