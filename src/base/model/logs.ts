@@ -68,7 +68,7 @@ export interface PodLogCounts {
   /** The number of error events, extrapolated to the whole period of the read. */
   readonly errors: number;
   readonly otherLines: number;
-  /** The fraction of the period that was read. It is below 1 if the log exceeded the size limit. */
+  /** The fraction of the period that was read. It is below 1 for a cut log, and may exceed 1 in a first read. */
   readonly coverage: number;
 }
 

@@ -47,7 +47,10 @@ export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts
   // Old lines are parsed too, so that the rest of a stack trace is not taken for a new event.
   const events = findErrorEvents(stampedLines).filter(({ at }) => at > cursor);
   const newestAt = newLines.length === 0 ? cursor : maxBy(newLines, ({ at }) => at);
-  const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
+  const isAtLimit = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
+  // The line limit cuts off the oldest lines, so a response that reaches back to the cursor has lost no new one.
+  const reachesCursor = lines.length >= MAX_LINES_PER_READ && newLines.length < stampedLines.length;
+  const isCut = isAtLimit && !reachesCursor;
   const newLinesMs = newestAt - (newLines[0]?.at ?? newestAt);
   const coverage = computeCoverage(period, isCut, newLinesMs);
   const errorLines = sumBy(events, (event) => event.lineCount);

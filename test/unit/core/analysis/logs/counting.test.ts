@@ -34,6 +34,12 @@ describe('counting of error events', () => {
     expect(countNewLogErrors(stampLines(trace) + stampLines(trace, 1), PERIOD)?.errors).toBe(2);
   });
 
+  test('does not scale up the errors of a full response that reaches back to the last read', () => {
+    const log = stampLines('ok').repeat(MAX_LINES_PER_READ - 1) + stampLines('level=error msg=x', 1_000);
+
+    expect(countNewLogErrors(log, { ...PERIOD, lastLineAt: START })).toMatchObject({ errors: 1, coverage: 1 });
+  });
+
   test('does not count a stack trace that belongs to a warning', () => {
     expect(countNewLogErrors(stampLines(`WARNING:root:retrying\n${TRACEBACK}OSError: b`), PERIOD)?.errors).toBe(0);
   });
