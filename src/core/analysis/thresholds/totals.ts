@@ -193,7 +193,11 @@ export const computeReferenceScale = (
   if (getVersionUnderTest(rollout) === 'stable') return [1 / Math.max(byPods, byTraffic), 1 / lowest];
   const [first] = listStepTotals(rollout, name, kind);
   const current = toTotals(kind, { ...split, canary: value, stable: referenceValue });
-  return [lowest, conversion * computeHighestScale(first, current, hasCounterRate(expression))];
+  // Under Flagger or Argo Rollouts, a query's range may reach back to the first weight, at which the canary had less.
+  const firstShare = (rollout.plan.steps.find(({ weight }) => weight > 0)?.weight ?? 0) / ALL_TRAFFIC;
+  const byFirstWeight = conversion * computeEqualScale({ ...split, share: firstShare }, 1);
+  const lowestInRange = rollout.plan.controller === undefined ? lowest : Math.min(lowest, byFirstWeight);
+  return [lowestInRange, conversion * computeHighestScale(first, current, hasCounterRate(expression))];
 };
 
 /**

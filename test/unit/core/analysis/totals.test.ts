@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { parsePromql } from '../../../../src/base/promql/expression.ts';
-import { classifyTotal } from '../../../../src/core/analysis/thresholds/totals.ts';
+import { classifyTotal, computeReferenceScale } from '../../../../src/core/analysis/thresholds/totals.ts';
 
 const CPU = 'rate(cpu_total{pod=~"{{pods}}"}[1m])';
 
@@ -17,4 +18,21 @@ test.each([
   ['avg(memory_bytes)', null],
 ])('classifies %s as %s', (query, kind) => {
   expect(classifyTotal(parsePromql(query))).toBe(kind);
+});
+
+test.each([
+  ['the current weight', undefined, 1],
+  ["the first weight under Flagger, because the query's range may reach back to it", { kind: 'flagger' }, 1 / 9],
+])("scales a total's lower limit to %s", (_, controller, lowest) => {
+  const rollout = {
+    plan: { controller, steps: [{ weight: 1_000 }, { weight: 5_000 }] },
+    traffic: { desired: { canary: 5_000 } },
+    observation: { canary: { ready: 2 }, stable: { ready: 2 } },
+    promotion: { committedAt: null },
+    record: { steps: [] },
+    phase: 'progressing',
+    stage: { name: 'hold' },
+  } as unknown as Rollout;
+
+  expect(computeReferenceScale(rollout, 'orders', parsePromql(`sum(${CPU})`), 1, 1)[0]).toBeCloseTo(lowest);
 });
