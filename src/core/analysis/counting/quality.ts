@@ -115,21 +115,21 @@ export const withCountQuality = (metric: MetricState, sample: Sample, hasDrop: b
 /** A single process counts all of its probes, and those before its first scrape too. */
 const MIN_SHARE_OF_PROBES = 0.75;
 
-/** Returns one pod's mean rate of the requests that were subtracted as not from users. It is NaN without scrapes. */
+/** Returns one pod's mean rate of the requests that were subtracted as not from users. */
 const measureProbesPerMs = (scrapes: readonly ScrapeReading[]): number =>
   sumBy(scrapes, ({ requests, rawRequests = requests }) => rawRequests - requests) /
   sumBy(scrapes, ({ from, to }) => to - from);
 
 /**
- * True if the canary's scrapes may each show only one of several workers: its counts are not complete, it has too few
- * scrapes to tell, or it shows fewer probes than stable's pods get. A ready pod has answered its probes, so the other
- * workers must have counted them.
+ * True if the canary's scrapes may each show only one of several workers: its counts are not complete, it has only
+ * one reading and that has requests, or it shows fewer probes than stable's pods get. A ready pod has answered its
+ * probes, so the other workers must have counted them.
  */
 export const mayCanaryHaveWorkers = ({ quality, recentScrapes }: MetricState): boolean => {
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
   // A single increase may be the step from one worker's counters to another's, which looks like probes and a user.
   const mayBeStepBetweenWorkers = canary.length === 1 && sumBy(canary, ({ requests }) => requests) > 0;
   if (quality.canary !== 'complete' || mayBeStepBetweenWorkers) return true;
-  // If a version has no scrapes, its rate is NaN and the answer is false.
+  if (canary.length === 0 || stable.length === 0) return false;
   return measureProbesPerMs(canary) < MIN_SHARE_OF_PROBES * measureProbesPerMs(stable);
 };

@@ -110,16 +110,20 @@ const slownessTest: ControlTest = {
 const COLD_START_GROUPS = 3;
 
 /**
+ * Repeats the last age group of a warm-up that outlasted the cold start, because a control may run out of time before
+ * it is as old as the canary. Later groups are taken to halve, so [4, 3, 2, 2] goes on with 2, 1, and [4, 2] with 1.
+ */
+const extendWarmUp = (extraLatency: readonly number[]): readonly number[] =>
+  extraLatency.length > COLD_START_GROUPS ? [...extraLatency, ...extraLatency.slice(-1)] : extraLatency;
+
+/**
  * Returns the canary's latency as a multiple of what its control's warm-up allows, or 1 for another symptom. The
  * allowance is a sum of extra latency, in multiples of stable's mean. If 100 requests are allowed 50, they may take 1.5
  * times as long as on stable, and a canary that takes 3 times as long gives 2. A fast control has no warm-up.
  */
 export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_UP }: Control): number => {
   if (symptom !== 'slowness') return 1;
-  // Beyond its last age group, a warm-up is taken to halve with each group. But a control may run out of time before it
-  // is as old as the canary, so its last group is repeated once before the halving starts.
-  const extraLatency = [...warmUp.extraLatency];
-  if (extraLatency.length > COLD_START_GROUPS) extraLatency.push(...extraLatency.slice(-1));
+  const extraLatency = extendWarmUp(warmUp.extraLatency);
   // The canary's count is rounded, and may be 0.
   const requests = Math.max(1, canary.requests);
   const allowance = computeLatencyAllowance({ ...warmUp, extraLatency }, { age: 0, requests });

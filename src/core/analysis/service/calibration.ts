@@ -45,9 +45,14 @@ interface CalibrationOptions {
 }
 
 /**
- * Calibrates a metric on stable's history, before the canary's first request. A sick pod must not set the standard for
- * the canary, so it counts only for the service's traffic and incidents. `canaryPods` is the pod count of the first
- * step. `current` is a sample of stable's counters, used if the history yields no latency bound.
+ * Calibrates a metric on stable's history, before the canary's first request. The result has the burst size and the
+ * tolerance for the test, the latency bounds to analyse, and the service's usual traffic, failures and incidents. For
+ * latency, the usual "failures" are the requests above the first bound. With a short history, `learnsDispersion` has
+ * the burst size measured during the steps.
+ *
+ * A sick pod must not set the standard for the canary, so it counts only for the service's traffic and incidents.
+ * `canaryPods` is the pod count of the first step. `current` is a sample of stable's counters, used if the history
+ * yields no latency bound.
  */
 export const calibrateMetric = (
   metric: PlannedCounter,

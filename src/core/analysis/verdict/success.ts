@@ -110,7 +110,8 @@ const askUncountedErrors: Check = (rollout, spec, { uncountedErrors, total }) =>
 
 /** Asks whether more clients give up on the canary than on stable, if the error rate takes those for successes. */
 const askClientAborts: Check = ({ plan }, spec, { counts }) => {
-  // A preset has these requests in its error rate, unless it took over a threshold that was not meant for them.
+  // Presets and added sources count aborts as failures. An added source that took over the team's threshold as its
+  // `floor` does not, because that threshold was not meant for them.
   const isInErrorRate = spec.origin === 'preset' || (spec.origin === 'added' && spec.floor === null);
   if (isInErrorRate || !isPresetCheckEnabled(spec.signals, 'unanswered')) return null;
   const aborts = selectCountedResponses(counts, (each) =>

@@ -238,7 +238,11 @@ const withoutFailures = (reading: ScrapeReading, excused: number): ScrapeReading
   return { ...reading, failures: [failures - excused], counts: Object.fromEntries(counts) };
 };
 
-/** Returns the scrapes without excused failures. Each pod has one budget, for the scrapes with its first requests. */
+/**
+ * Returns the scrapes without excused failures. Each pod has a budget for the scrapes with its first requests. A
+ * router's scrape stands for several pods, and does not say whose failures it has. Any young pod's budget may excuse
+ * them, while each pod is charged an equal part. That errs towards excusing a few more.
+ */
 const withoutFirstFailures = (
   warmUp: WarmUp,
   { podHistory }: MetricState,
