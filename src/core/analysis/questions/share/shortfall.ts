@@ -71,12 +71,15 @@ const measureShortfall = (counts: ShortfallCounts): number => {
   return scoreShortfall(windows, MIN_ANSWERED_SHARE);
 };
 
-/** With sticky sessions every canary has a shortfall, and only a part of it may hang. Each of these parts is tried. */
-const STICKY_HANGS_PER_RESPONSE = [0.25, 0.5, 1, 2, 4, Infinity];
+/** How much of a shortfall is taken to hang. The rest bypasses the route, or stays on stable for a sticky session. */
+type HangExtent = 'all' | 'part';
+
+/** If only a part of a shortfall may hang, each of these parts is tried. */
+const HANGS_PER_RESPONSE = [0.25, 0.5, 1, 2, 4, Infinity];
 
 /** Returns the service's totals with the number of hangs that fits them best. */
-const fitServiceTotals = ({ split, windows, withoutCanary }: ShortfallCounts): readonly ServiceTotal[] => {
-  const limits = split === 'sessions' ? STICKY_HANGS_PER_RESPONSE : [Infinity];
+const fitServiceTotals = ({ windows, withoutCanary }: ShortfallCounts, extent: HangExtent): readonly ServiceTotal[] => {
+  const limits = extent === 'part' ? HANGS_PER_RESPONSE : [Infinity];
   const candidates = limits.map((limit) => windows.map((window) => toServiceTotal(window, limit)));
   const score = (totals: readonly ServiceTotal[]): number => scoreHangsByTotals(totals, withoutCanary);
   return candidates.sort((a, b) => score(b) - score(a))[0] ?? [];
@@ -89,6 +92,7 @@ interface HangEvidence {
   /** True if the evidence comes from the rise of the canary's share, which no drift of the traffic can explain. */
   readonly isFromShare: boolean;
   readonly hasTotalFallen: boolean;
+  readonly extent: HangExtent;
   readonly newest: ServiceTotal;
 }
 
@@ -97,9 +101,9 @@ interface HangEvidence {
  * only one counts, and the share only if it is strong. Returns null without a shortfall at the newest weight, because
  * an experiment would have nothing to observe.
  */
-const weighHangs = (counts: ShortfallCounts): HangEvidence | null => {
+const weighHangs = (counts: ShortfallCounts, extent: HangExtent): HangEvidence | null => {
   const { split, windows, withoutCanary } = counts;
-  const totals = fitServiceTotals(counts);
+  const totals = fitServiceTotals(counts, extent);
   const newest = totals.at(-1);
   if (newest === undefined || newest.responses === 0 || newest.requests === newest.responses) return null;
 
@@ -108,13 +112,12 @@ const weighHangs = (counts: ShortfallCounts): HangEvidence | null => {
   const byShare = split === 'requests' ? scoreHangsByShare(windows) : 0;
   const isFromShare = byShare >= Math.max(byTotals, SHORTFALL_LOG_ODDS.likely);
   const hasTotalFallen = byTotals >= KNOWN_CAUSE_LOG_ODDS;
-  return { logOdds: isFromShare ? byShare : byTotals, isFromShare, hasTotalFallen, newest };
+  return { logOdds: isFromShare ? byShare : byTotals, isFromShare, hasTotalFallen, extent, newest };
 };
 
 /** Returns the share of all requests that would hang: 10% if the canary misses half of its responses at 20% weight. */
-const estimateMissingShare = ({ split, windows, weight }: ShortfallCounts, { newest }: HangEvidence): number => {
-  // With sticky sessions, only a part of the shortfall hangs, which the fitted total has.
-  if (split === 'sessions') return 1 - newest.responses / newest.requests;
+const estimateMissingShare = ({ windows, weight }: ShortfallCounts, { extent, newest }: HangEvidence): number => {
+  if (extent === 'part') return 1 - newest.responses / newest.requests;
   const { answered, due } = sumResponses(windows);
   return weight * (1 - answered / due);
 };
@@ -154,9 +157,9 @@ const describeShortfall = (counts: ShortfallCounts, evidence: HangEvidence): str
   const state = `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests`;
   if (!evidence.hasTotalFallen) return `${state}. The others may get no response`;
   const formatShare = (share: number): string => formatRatio(Number(share.toFixed(2)));
-  // With sticky sessions the canary's own number of requests is unknown, so the share is that of the whole service.
+  // If only a part hangs, the canary's own number of requests is unknown, so the share is that of the whole service.
   const missing =
-    counts.split === 'sessions'
+    evidence.extent === 'part'
       ? `${formatShare(estimateMissingShare(counts, evidence))} of all requests`
       : formatShare(1 - answered / due);
   return `${state}. The service's total fell too, so about ${missing} seem to get no response`;
@@ -201,14 +204,26 @@ const answerInLastStep = ({ counts, logOdds, hangs }: Shortfall, progress: StepP
 };
 
 /**
+ * A bypass that explains most of a shortfall can hide hangs, which still lower the service's total. A drift of the
+ * traffic looks the same, so only a clear fall at the end of the last step gets a control. Otherwise returns null.
+ */
+const answerBesideBypass = (counts: ShortfallCounts, logOdds: number, progress: StepProgress): MetricVerdict | null => {
+  const hangs = progress.isLastStep && progress.isOver ? weighHangs(counts, 'part') : null;
+  if (hangs === null || hangs.logOdds < SHORTFALL_LOG_ODDS.clear) return null;
+  return answerInLastStep({ counts, logOdds, hangs }, progress);
+};
+
+/**
  * Answers whether some of the canary's requests hang. A failure has a doubt, which an experiment settles. Returns null
  * if the canary has its share, if the shortfall bypasses the route, or if nothing can show its cause now.
  */
 export const answerShortfall = (counts: ShortfallCounts, progress: StepProgress): MetricVerdict | null => {
   const logOdds = measureShortfall(counts);
   if (logOdds < SHORTFALL_LOG_ODDS.suspect) return null;
-  const hangs = weighHangs(counts);
-  if (hangs === null || isKnownBypass(hangs)) return null;
+  // With sticky sessions, a good canary has a shortfall too.
+  const hangs = weighHangs(counts, counts.split === 'sessions' ? 'part' : 'all');
+  if (hangs === null) return null;
+  if (isKnownBypass(hangs)) return answerBesideBypass(counts, logOdds, progress);
   const shortfall = { counts, logOdds, hangs };
   const byWeight = answerByWeight(shortfall, progress);
   return progress.isLastStep ? pickWorstAnswer(byWeight, answerInLastStep(shortfall, progress)) : byWeight;
