@@ -66,20 +66,18 @@ interface Measurement {
   readonly isRangeShortened: boolean;
 }
 
-/** Checks a value against its thresholds, allowing for a version with less traffic, time or pods than they assume. */
+/** Checks a value against its thresholds. A relative one allows for a version with less traffic or fewer pods. */
 const checkScaledThresholds = (
   rollout: Rollout,
   spec: PlannedQuery,
-  { value, referenceValue, isRangeShortened }: Measurement,
-  now: Ms,
+  value: number,
+  referenceValue: number | null,
 ): ThresholdResult => {
-  const isMinExcused = meetsProratedMinimum(rollout, spec, value, isRangeShortened, now);
-  const gate = isMinExcused ? { ...spec, min: null } : spec;
   const subject = getVersionUnderTest(rollout);
   const comparesVersions = hasRelativeThreshold(spec) && !spec.isSameForBothVersions;
-  if (!comparesVersions || referenceValue === null) return checkThresholds(gate, value, referenceValue, subject);
+  if (!comparesVersions || referenceValue === null) return checkThresholds(spec, value, referenceValue, subject);
   const scale = computeReferenceScale(rollout, spec.name, parseMetricPromql(spec), value, referenceValue);
-  return checkThresholds(gate, value, referenceValue, subject, scale);
+  return checkThresholds(spec, value, referenceValue, subject, scale);
 };
 
 /** A query that is the same for both versions is shown for both, unless none of its series is the canary's. */
@@ -105,7 +103,7 @@ export const recordQueryMeasurement = (
   const referenceValue = reference?.kind === 'value' && hasNonZeroWeight(rollout, other) ? reference.value : null;
   const fullRangeSample = getSample(subject);
   const failsOverFullRange = (value: number): boolean =>
-    checkScaledThresholds(rollout, spec, { value, referenceValue, isRangeShortened: false }, now).kind === 'failed';
+    checkScaledThresholds(rollout, spec, value, referenceValue).kind === 'failed';
   const sample = selectSampleToAnalyse(spec, fullRangeSample, failsOverFullRange);
   if (sample?.kind !== 'value') {
     const reason = describeUnusableSample(sample, subject) ?? `no value for ${subject}`;
@@ -119,7 +117,8 @@ export const recordQueryMeasurement = (
       ? { ...metric.lastValues, [subject]: value, [other]: referenceValue }
       : assignSharedValue(scope, value);
   const measurement = { value, referenceValue, isRangeShortened: sample !== fullRangeSample };
-  const result = checkScaledThresholds(rollout, spec, measurement, now);
+  const isMinExcused = meetsProratedMinimum(rollout, spec, value, measurement.isRangeShortened, now);
+  const result = checkScaledThresholds(rollout, isMinExcused ? { ...spec, min: null } : spec, value, referenceValue);
   const noDataReason = explainInconclusiveResult(rollout, spec, measurement, result, now);
   if (noDataReason !== null) return markMetricWithoutData(rollout, { ...metric, lastValues }, noDataReason, now);
   const failure = result.kind === 'failed' ? `${scope === 'per-version' ? subject : 'the'} value ${result.why}` : null;
