@@ -18,8 +18,8 @@ import { doesHelmRunLast, isStableUpdatedInPlace } from '../base/model/serving.t
 import type { Target } from '../base/model/target.ts';
 import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
-import { roundOffFloatError } from '../base/promql/arithmetic.ts';
 import { formatCount, formatDuration, formatResourceAmount, formatWeight } from '../base/util/format.ts';
+import { roundOffFloatError } from '../base/util/sums.ts';
 import type { Ms, VersionRole } from '../base/util/units.ts';
 import { computeMinStepDuration } from '../core/analysis/timing.ts';
 import { formatPlanAllTrafficPhrase } from '../core/rollout/status.ts';

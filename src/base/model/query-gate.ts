@@ -1,6 +1,7 @@
 // A `query` with its thresholds, whether the metrics provider evaluates it or the action computes it from counters.
+
 import { z } from 'zod';
-import { roundOffFloatError } from '../promql/arithmetic.ts';
+import { roundOffFloatError } from '../util/sums.ts';
 import { countSchema, flagSchema, type Infer, pollIntervalSchema, textSchema } from './schema.ts';
 
 export const querySchema = z.string().max(64 * 1024);

@@ -91,9 +91,6 @@ export const toUnguardedLinearForm = (expression: Expression): LinearForm => {
   return addToLinearForm(scaleLinearForm(toUnguardedLinearForm(guarded), outer.factor), outer.offset);
 };
 
-/** Rounds away floating-point error, so that 99.9 / 100 is exactly 0.999. */
-export const roundOffFloatError = (value: number): number => Number(value.toPrecision(12));
-
 /** Returns the constant factor applied to a `histogram_quantile`, or null if the query is not a scaled quantile. */
 export const findQuantileScaleFactor = (query: string): number | null => {
   const findFactor = (expression: Expression | null = null): number | null => {

@@ -1,4 +1,5 @@
-import { evaluateConstantExpression, roundOffFloatError, toLinearForm, toUnguardedLinearForm } from './arithmetic.ts';
+import { roundOffFloatError } from '../util/sums.ts';
+import { evaluateConstantExpression, toLinearForm, toUnguardedLinearForm } from './arithmetic.ts';
 import { type Expression, isBinaryOperation, isFunctionCall, type SelectorExpression } from './expression.ts';
 import { listMatchersMissingFromSelector } from './matcher.ts';
 import { COUNTER_FUNCTIONS } from './ranges.ts';

@@ -1,5 +1,6 @@
 // Proves from a query's text which values it can return.
-import { evaluateConstantExpression, findFilteredOperand, roundOffFloatError, toLinearForm } from './arithmetic.ts';
+import { roundOffFloatError } from '../util/sums.ts';
+import { evaluateConstantExpression, findFilteredOperand, toLinearForm } from './arithmetic.ts';
 import { parseCounterRatio } from './counter-ratios.ts';
 import { type Expression, isBinaryOperation, isFunctionCall, listSubexpressions, parsePromql } from './expression.ts';
 import { COUNTER_FUNCTIONS } from './ranges.ts';

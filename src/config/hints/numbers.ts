@@ -1,7 +1,7 @@
 import type { ValueUnit } from '../../base/model/query-gate.ts';
-import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { getRatioOrPercentScale, parseCounterRatio } from '../../base/promql/counter-ratios.ts';
 import { parsePromql } from '../../base/promql/expression.ts';
+import { roundOffFloatError } from '../../base/util/sums.ts';
 import { inferQueryScale, type UnitDimension } from '../metrics/query-scale.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
 

@@ -1,11 +1,7 @@
 // Infers the unit of a query's result from its arithmetic and its metric names, which by convention end in a unit:
 // https://prometheus.io/docs/practices/naming/#base-units
-import {
-  evaluateConstantExpression,
-  findFilteredOperand,
-  roundOffFloatError,
-  toLinearForm,
-} from '../../base/promql/arithmetic.ts';
+
+import { evaluateConstantExpression, findFilteredOperand, toLinearForm } from '../../base/promql/arithmetic.ts';
 import {
   type Expression,
   isBinaryOperation,
@@ -14,6 +10,7 @@ import {
   listSubexpressions,
   parsePromql,
 } from '../../base/promql/expression.ts';
+import { roundOffFloatError } from '../../base/util/sums.ts';
 
 export type UnitDimension = 'ratio' | 'time' | 'bytes' | 'cores';
 

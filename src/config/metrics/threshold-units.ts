@@ -1,6 +1,6 @@
 import type { MeasuredSpec, StableCheck } from '../../base/model/metric-spec.ts';
-import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import { recogniseQuery } from '../../base/promql/recognise.ts';
+import { roundOffFloatError } from '../../base/util/sums.ts';
 import {
   findUnitByName,
   getScalarText,

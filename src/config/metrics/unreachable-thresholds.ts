@@ -2,7 +2,7 @@
 
 import { hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../base/model/metric-spec.ts';
 import { IMPLAUSIBLE_LATENCY_SECONDS } from '../../base/model/query-gate.ts';
-import { evaluateConstantExpression, roundOffFloatError } from '../../base/promql/arithmetic.ts';
+import { evaluateConstantExpression } from '../../base/promql/arithmetic.ts';
 import {
   type CounterRatio,
   getOutcomeThatRaisesRatio,
@@ -10,6 +10,7 @@ import {
   parseCounterRatio,
 } from '../../base/promql/counter-ratios.ts';
 import { type Expression, isBinaryOperation, isFunctionCall, parsePromql } from '../../base/promql/expression.ts';
+import { roundOffFloatError } from '../../base/util/sums.ts';
 import { findUnitByName } from '../hints/numbers.ts';
 import { quoteUserValue } from '../text/words.ts';
 import { inferQueryScale } from './query-scale.ts';

@@ -106,9 +106,9 @@ const REMOVED_CONCERNS: readonly unknown[] = [
 ];
 
 const withoutRemovedConcerns = (analysis: UnknownRecord): UnknownRecord => {
-  if (analysis['concerns'] === undefined) return analysis;
-  const concerns = asRecordArray(analysis['concerns']).filter(({ kind }) => !REMOVED_CONCERNS.includes(kind));
-  return { ...analysis, concerns };
+  const { concerns } = analysis;
+  if (!Array.isArray(concerns)) return analysis;
+  return { ...analysis, concerns: concerns.filter((concern) => !REMOVED_CONCERNS.includes(asRecord(concern)['kind'])) };
 };
 
 const EVIDENCE_EDITS: readonly JsonEdit[] = [
