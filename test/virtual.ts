@@ -1,5 +1,5 @@
-// Runs every test file of this Vitest project in virtual time, from the same start time and with the same seed.
-import { beforeAll } from 'vitest';
+// Runs every test of this Vitest project in virtual time, from the same start time and with the same seed.
+import { beforeAll, beforeEach } from 'vitest';
 import { virtualAction } from './virtual-world.ts';
 
 beforeAll(async () => {
@@ -11,3 +11,6 @@ beforeAll(async () => {
     return clockRunning;
   };
 });
+
+// Scrape times depend on the clock and on the pods' names, so a test would otherwise depend on those before it.
+beforeEach(() => virtualAction.restart(1));

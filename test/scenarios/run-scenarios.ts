@@ -1,13 +1,12 @@
 // Runs scenarios in the sandbox, each with a cluster, user traffic, Prometheus and one run of the action.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { beforeEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { waitMs } from '../acceptance/harness/lifecycle.ts';
 import { inShop, type ReleaseRun, type Shop, type StepInputs } from '../acceptance/harness/shop.ts';
 import { chooseCaseCount } from '../case-sampling.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { PrometheusOptions } from '../sandbox/prometheus/index.ts';
-import { virtualAction } from '../virtual-world.ts';
 import { type ClusterScenario, listScenarioFiles, loadScenario } from './load.ts';
 import { expectScenarioOutput, runScenarioStep } from './step.ts';
 
@@ -121,9 +120,7 @@ const registerScenarioTest = (file: string, index: number): void => {
 /** Each part has its own test file, so that the parts run in parallel. */
 const PART_COUNT = 4;
 
-/** Each scenario starts at the same time and with the same seed, so that its recording depends on no other. */
 export const registerScenarioPart = (part: number): void => {
-  beforeEach(() => virtualAction.restart(1));
   const files = listScenarioFiles().filter((_, index) => index % PART_COUNT === part);
   files.forEach(registerScenarioTest);
 };

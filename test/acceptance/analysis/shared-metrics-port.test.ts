@@ -3,7 +3,6 @@
 import { describe, expect, test } from 'vitest';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
-import { virtualAction } from '../../virtual-world.ts';
 import { getScenario } from '../harness/realistic-scenarios.ts';
 
 const APP = {
@@ -101,7 +100,6 @@ test('shared counters that a young stable hides from pre-flight do not promote a
 });
 
 test('a good version that adds workers is promoted if its first two scrapes reach different workers', async () => {
-  await virtualAction.restart(1);
   const routes = [{ name: '/api', share: 1, ms: 40 }];
   const run = await release('equal', { newWorkers: 4, rps: 60, replicas: 2, errorRate: 0.002, routes }, 1);
 

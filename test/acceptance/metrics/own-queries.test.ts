@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { runWithRealisticApp } from '../../sandbox/app/release.ts';
 import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
-import { virtualAction } from '../../virtual-world.ts';
 import type { ResultOutput } from '../harness/shop.ts';
 
 const PODS = 'pod=~"{{pods}}"';
@@ -120,8 +119,6 @@ describe('a recognised query', () => {
   });
 
   test('warns in the headline if tolerated failures add up to more than the threshold', async () => {
-    // How many measurements a spike fails depends on its offset from the scrapes.
-    await virtualAction.restart(1);
     const change: App['change'] = (_, { isNew, seconds }) => (isNew && seconds % 120 < 12 ? { code: 500 } : null);
     const { status, headline } = await release([{ ...errorRate(), name: 'my gate', 'failure-limit': 2 }], { change });
 

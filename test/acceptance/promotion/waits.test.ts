@@ -1,7 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
 import { BENCH_METRICS_SETUPS, runTimedGoodRelease } from '../../bench/waits/release.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
-import { virtualAction } from '../../virtual-world.ts';
 
 /**
  * Each limit includes the check at full load, and 5 s in which the sandbox's gateway settles.
@@ -22,8 +21,6 @@ beforeAll(async () => void (await runTimedGoodRelease(BENCH_METRICS_SETUPS.query
 test.each(MAX_OVERHEADS.slice(0, chooseCaseCount(1, MAX_OVERHEADS.length)))(
   'five steps of 10 s ($way.name) have at most $seconds s of overhead',
   async ({ way, laterMs, seconds }) => {
-    // Scrape times depend on the pod's name and on the clock, and both depend on how long the warm-up release took.
-    await virtualAction.restart(1);
     const { run, beyondMs, lost } = await runTimedGoodRelease(way, laterMs);
 
     expect(run.outputs['status'], run.stdout).toBe('promoted');
