@@ -9,7 +9,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
 import { getMsPerHistogramUnit } from '../counting/histograms.ts';
-import { chooseSlowdownExperiment, measureLaterHalf } from '../questions/speed/lasting-slowdown.ts';
+import { areMostScrapesSlow, chooseSlowdownExperiment, measureLaterHalf } from '../questions/speed/lasting-slowdown.ts';
 import { compareMeanLatency } from '../questions/speed/mean-latency.ts';
 import { findOverallSlowdown } from '../questions/speed/slowdown.ts';
 import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
@@ -61,11 +61,13 @@ export const findSlowdownDoubt = (
   const factor = measureLaterHalf(pods).level;
   if (!isSlowdownRelevant(spec, metric, factor)) return null;
 
-  // The pods' history has no buckets, so only the profile can tell a slowdown from a few long requests.
   const profile = metric.latencyProfiles?.settledCounts ?? {};
   const withoutWarmUpAllowance = { ...profile, [toCountKey(WARM_UP_KEY, '')]: 0 };
   const repairedShares = measureRepairedShares(rollout);
-  if (findOverallSlowdown(spec, withoutWarmUpAllowance, repairedShares) === null) return null;
+  // The profile's buckets tell a slowdown from a few long requests. But at a high weight, stable's few requests make it
+  // uncertain, so scrapes that are nearly all slow count too, unless a repaired route may explain them.
+  const isSlowThroughout = repairedShares.size === 0 && areMostScrapesSlow(pods);
+  if (!isSlowThroughout && findOverallSlowdown(spec, withoutWarmUpAllowance, repairedShares) === null) return null;
 
   const experiment = chooseSlowdownExperiment({
     pods,

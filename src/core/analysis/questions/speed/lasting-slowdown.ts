@@ -15,6 +15,9 @@ const MATURE_AGE = { requests: 640, ms: 120_000 } as const;
 const MIN_ROLLOUT_REQUESTS = 320;
 /** A pod with fewer requests in the later half of its life may look fast by chance. */
 const MIN_POD_REQUESTS = 2 * FIRST_REQUESTS;
+/** A slowdown of every request shows in at least this many scrapes, which hold this share of the requests. */
+const MIN_SLOW_SCRAPES = 5;
+const MIN_SLOW_SHARE = 0.9;
 
 type PodHistories = readonly (readonly PodPeriod[])[];
 
@@ -44,6 +47,17 @@ export const countPodRequests = (pods: PodHistories): number => sumBy(pods, getA
 /** True if one latency is at least `factor` times another, and chance does not explain that. */
 export const isClearlySlower = (slow: SymptomLevel, fast: SymptomLevel, factor: number): boolean =>
   slow.level >= fast.level * Math.max(factor, computeSignificantFactor(slow.requests, fast.requests));
+
+/** True if most of the pods' requests were in slow scrapes. A few long requests raise the mean of only a few. */
+export const areMostScrapesSlow = (pods: PodHistories): boolean => {
+  const periods = pods.flat();
+  const slow = periods.filter(
+    ({ relativeLatency, requests }) => relativeLatency >= RELEVANT_SLOWDOWN.factor * requests,
+  );
+  return (
+    slow.length >= MIN_SLOW_SCRAPES && sumPeriods(slow, 'requests') >= MIN_SLOW_SHARE * sumPeriods(periods, 'requests')
+  );
+};
 
 /** One fast pod shows that the version can be fast. The others are then still cold, or on slow nodes. */
 const isPodFast = (periods: readonly PodPeriod[]): boolean => {
