@@ -93,7 +93,7 @@ const SILENT_TRICKLE_CAUSES: readonly (string | undefined)[] = ['no-users', 'una
 
 /** Returns what a control must measure for a failed verdict, or null if no control can excuse the finding. */
 const findControlledSymptom = (
-  { stage }: Rollout,
+  { stage, plan }: Rollout,
   { kind, judge }: PlannedCounter,
   { verdict: { cause, evidenceScore, recheckCause } }: MetricState,
 ): Control['symptom'] | null => {
@@ -101,7 +101,11 @@ const findControlledSymptom = (
   // A query's threshold applies whatever the cause. Its breach has neither an evidence score nor a doubt.
   const isThresholdBreach = judge !== 'comparison' && evidenceScore === null && recheckCause === undefined;
   if (isThresholdBreach) return null;
-  if (cause === 'unanswered') return 'missing-responses';
+  // Without a router, chance decides whether a few connections come to a pod. A control that gets one proves nothing
+  // against an idle canary, which is the only such doubt without a score.
+  const isIdleWithoutRouter =
+    plan.capabilities.splitUnit === 'pods' && evidenceScore === null && recheckCause !== undefined;
+  if (cause === 'unanswered') return isIdleWithoutRouter ? null : 'missing-responses';
   // A verdict has no `cause` if the overall error rate or latency failed it. A warm-up can also affect just one route.
   const mayBeWarmUp = cause === undefined || cause === 'per-route';
   if (!mayBeWarmUp) return null;
