@@ -54,7 +54,7 @@ describe('with all traffic on the new version', () => {
     async (name) => {
       const { status, run, headline } = await release(name);
 
-      expect([status, headline], run.stdout).toEqual(['promoted', expect.stringContaining('⚠️')]);
+      expect([status, headline], run.stdout).toEqual(['promoted', expect.not.stringContaining('⚠️')]);
       expect(run.stdout.match(/Rechecking at weight 0/g)).toHaveLength(1);
     },
   );

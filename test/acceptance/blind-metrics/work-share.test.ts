@@ -103,7 +103,9 @@ test.each<[string, Service, string]>([
     const run = await releaseWithOwnSeries(shop, createTraffic(shop, service), inputs);
 
     expect(run.result.reasonCode, run.result.reason).toBe(reasonCode);
-    if (reasonCode === 'weight-not-confirmed') expect(run.outputs['result']).not.toContain('"V3"');
+    // Health checks can match the share of one low weight.
+    if (reasonCode === 'weight-not-confirmed' && !service.hasHealthChecks)
+      expect(run.outputs['result']).not.toContain('"V3"');
     if (service.isUnscraped !== undefined) expect(run.stdout).not.toMatch(/Rechecking|fresh pod/);
   })(),
 );
