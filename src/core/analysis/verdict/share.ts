@@ -10,9 +10,11 @@ import { wereClientsSplitForStep } from '../../../base/model/sticky-round.ts';
 import { isWorker } from '../../../base/model/worker.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
+import { getLastScrapeTime, MAX_SCRAPE_INTERVALS_APART } from '../counting/alignment.ts';
 import { findRateInHistory, getMetricCalibration } from '../counting/calibration.ts';
 import type { WeightedStepTraffic } from '../counting/expected-requests.ts';
 import { attachStepWeights, countExpectedRequests, listWatchedWindows } from '../counting/expected-requests.ts';
+import { getNewestScrapeTime } from '../counting/failed-scrapes.ts';
 import { groupByPod } from '../counting/intervals.ts';
 import { countAllRequests } from '../counting/service-counts.ts';
 import { canRecheckMetric } from '../experiments/doubt.ts';
@@ -232,23 +234,24 @@ const askOnlyProbes = ({ rollout, spec, metric, progress, split }: ShareSource):
   return answerOnlyProbes(windows, { ...progress, isLastStep: progress.isLastStep && spec.work === 'requests' });
 };
 
-/** A pod with fewer recent scrapes than this may be in the middle of one long job. */
+/** A pod that is idle for fewer scrapes than this may be in the middle of one long job. */
 const MIN_SCRAPES_OF_STOPPED_POD = 3;
 
-/** Lists each pod's jobs in its recent scrapes. A canary pod counts only if it still exists and has ever done a job. */
-const listRecentPodWork = ({ observation }: Rollout, { recentScrapes, podAges }: MetricState): RecentPodWork => {
+/** Lists each pod's jobs in its newest scrapes. A canary pod counts only if it is still scraped, and has done a job. */
+const listRecentPodWork = ({ plan }: Rollout, metric: MetricState): RecentPodWork => {
+  const { recentScrapes, podAges } = metric;
   const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
-  const toPodWork = (scrapes: readonly ScrapeReading[]): PodWork => ({
-    jobs: sumBy(scrapes, ({ requests }) => requests),
-    ms: sumBy(scrapes, ({ from, to }) => to - from),
-  });
-  // The observation has a fingerprint for every live pod, and a pod gets an age with its first job.
-  const isLiveWorker = (pod: string): boolean =>
-    Object.hasOwn(observation?.canary?.restartFingerprints ?? {}, pod) &&
-    Object.hasOwn(podAges?.progressByPod ?? {}, pod);
-  const workers = groupByPod(canary).filter(
-    (scrapes) => scrapes.length >= MIN_SCRAPES_OF_STOPPED_POD && isLiveWorker(scrapes[0]?.pod ?? ''),
-  );
+  const toPodWork = (scrapes: readonly ScrapeReading[]): PodWork => {
+    const newest = scrapes.slice(-MIN_SCRAPES_OF_STOPPED_POD);
+    return { jobs: sumBy(newest, ({ requests }) => requests), ms: sumBy(newest, ({ from, to }) => to - from) };
+  };
+  const liveSince = getNewestScrapeTime(metric) - MAX_SCRAPE_INTERVALS_APART * plan.timings.counterIntervalMs;
+  // A pod gets an age with its first job.
+  const hasWorked = (scrapes: readonly ScrapeReading[]): boolean =>
+    Object.hasOwn(podAges?.progressByPod ?? {}, scrapes[0]?.pod ?? '');
+  const workers = groupByPod(canary)
+    .filter((scrapes) => scrapes.length >= MIN_SCRAPES_OF_STOPPED_POD && getLastScrapeTime(scrapes) >= liveSince)
+    .filter(hasWorked);
   return { canary: workers.map(toPodWork), stable: groupByPod(stable).map(toPodWork) };
 };
 
