@@ -13,4 +13,7 @@ beforeAll(async () => {
 });
 
 // Scrape times depend on the clock and on the pods' names, so a test would otherwise depend on those before it.
-beforeEach(() => virtualAction.restart(1));
+// A restart also closes every virtual server, so a suite with one sandbox for all its tests sets `meta.sharesSandbox`.
+beforeEach(async ({ task }) => {
+  if (!('sharesSandbox' in task.meta)) await virtualAction.restart(1);
+});

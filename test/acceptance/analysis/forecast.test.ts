@@ -17,7 +17,7 @@ interface ForecastOutput {
 const getForecast = ({ result }: ReleaseRun): ForecastOutput =>
   (result as unknown as { readonly foresight: ForecastOutput }).foresight;
 
-describe('`plan` with metrics history', () => {
+describe('`plan` with metrics history', { meta: { sharesSandbox: true } }, () => {
   let shop: Shop;
   let release: ReleaseRun;
 

@@ -1,12 +1,12 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { SandboxCluster } from '../../sandbox/cluster/index.ts';
 import { startCluster } from '../../sandbox/cluster/index.ts';
 
 const fixture = {} as { cluster: SandboxCluster };
-beforeAll(async () => {
+beforeEach(async () => {
   fixture.cluster = await startCluster({ namespaces: ['shop', 'other'] });
 });
-afterAll(() => fixture.cluster.stop());
+afterEach(() => fixture.cluster.stop());
 
 const callApiServer = async (
   token: string,

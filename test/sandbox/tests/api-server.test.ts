@@ -8,7 +8,7 @@ import { startCluster } from '../../sandbox/cluster/index.ts';
 const limitRulesToNamespace = (rules: readonly GrantedRbacRule[]) =>
   rules.map((rule) => ({ ...rule, namespaces: ['conformance'] }));
 
-describe("the sandbox's API server", () => {
+describe("the sandbox's API server", { meta: { sharesSandbox: true } }, () => {
   const fixture = {} as { cluster: SandboxCluster };
   beforeAll(async () => {
     fixture.cluster = await startCluster({ namespaces: ['conformance'] });

@@ -4,7 +4,7 @@ import { ERRORS_METRIC } from '../../../sandbox/shop.ts';
 import type { ReleaseRun, Shop } from '../../harness/shop.ts';
 import { cloneSpec, expectClusterUntouched, GOOD_IMAGE, HEAD_SHA, openShop, STABLE_IMAGE } from '../../harness/shop.ts';
 
-describe('`command: plan`', () => {
+describe('`command: plan`', { meta: { sharesSandbox: true } }, () => {
   let shop: Shop;
   let release: ReleaseRun;
   let before: readonly unknown[];
