@@ -45,7 +45,9 @@ test(
       });
       shop.cluster.apply(pods.map(annotate));
     }, 4_000);
-    const inputs = { weights: '20', interval: '40s', metrics: ERRORS_METRIC, mode: 'dry-run', until: '20' };
+    // The swing would otherwise count as a broken service, whose verdict shows only its recent scrapes.
+    const metrics = `${ERRORS_METRIC}  overload: false`;
+    const inputs = { weights: '20', interval: '40s', metrics, mode: 'dry-run', until: '20' };
     const { result } = await shop.release(inputs, LONG_TIMEOUT).finally(() => clearInterval(swing));
 
     const { explanation = '', requests, failures } = result.steps[0]?.metrics[0] ?? {};

@@ -120,7 +120,10 @@ describe('a recognised query', () => {
 
   test('warns in the headline if tolerated failures add up to more than the threshold', async () => {
     const change: App['change'] = (_, { isNew, seconds }) => (isNew && seconds % 120 < 12 ? { code: 500 } : null);
-    const { status, headline } = await release([{ ...errorRate(), name: 'my gate', 'failure-limit': 2 }], { change });
+    const { status, headline } = await release(
+      [{ ...errorRate(), name: 'my gate', 'failure-limit': 2 }],
+      askedFor({ change }),
+    );
 
     expect(status, headline).toBe('promoted');
     expect(headline).toContain('my gate');
