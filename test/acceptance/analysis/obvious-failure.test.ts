@@ -67,7 +67,7 @@ test('a release right after another counts only its own requests and failures', 
         'rolled-back',
         'promoted',
       ]);
-      expect(second.harmed).toBeLessThanOrEqual(25);
+      expect(second.harmed, second.run.stdout).toBeLessThanOrEqual(25);
       expect(parseResult(second).harm).toEqual({ canaryRequests: second.harmed, canaryFailures: second.harmed });
       expect(parseResult(third).steps[0].metrics[0].requests.canary).toBeGreaterThanOrEqual(20);
       expect(parseResult(third).harm.canaryFailures).toBe(0);

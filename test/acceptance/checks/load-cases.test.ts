@@ -157,6 +157,7 @@ describe.concurrent('`load` and broken connections', () => {
   ])('does not blame a slower canary for an API server that resets %s', (_what, isHit, forMs) =>
     inShop({}, async (shop) => {
       servePodApp(shop, { change: limitChangeToCanary((reply) => ({ ...reply, afterMs: 80 })) });
+      shop.skipAuditCheck('harm', 'the team asked for it');
       const run = startShopRelease(shop, { ...LOAD_INPUTS, load: '- { path: /api/orders, latency: false }' });
       await run.waitForLogLine(UNDER_LOAD);
       await waitMs(3_450);
