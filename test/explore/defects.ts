@@ -84,7 +84,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'a weight is not held',
     file: 'src/core/rollout/machine/phases/progressing.ts',
-    find: "if (rollout.stage.heldMs < getCurrentPlannedStep(rollout).intervalMs) return 'the step interval';",
+    find: "if (!isIntervalOver && !isIntervalCutShort(rollout)) return 'the step interval';",
     put: '',
   },
   {
