@@ -20,6 +20,7 @@ import {
   computeAssumedProbeShare,
   countRequestsUntilPromotion,
   getReportedRouteCounts,
+  MIN_NOTABLE_PROBE_SHARE,
   toReportedCounts,
 } from '../base/model/reported-counts.ts';
 import type { Rollout, StepMetric } from '../base/model/rollout.ts';
@@ -202,6 +203,8 @@ const findDecidingLatencyFigure = (rollout: Rollout, state: MetricState): 'mean'
   const lastStep = listStepMetrics(rollout, state.name).at(-1);
   if (reason?.code !== 'metric-failed' || reason.metric !== state.name || reason.cause !== undefined) return null;
   if (lastStep?.latency?.statistic !== 'p99') return null;
+  // Fast probes would dilute a mean or a share, while the p99 still shows what users waited.
+  if (computeAssumedProbeShare(state.total.canary) >= MIN_NOTABLE_PROBE_SHARE) return null;
   const counts = getReportedLatencyCounts(state);
   const isMeanHigher =
     counts !== undefined &&

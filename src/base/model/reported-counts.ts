@@ -48,7 +48,7 @@ export const computeAssumedProbeShare = ({ requests, assumedProbes }: UserCounts
   assumedProbes?.requests ? assumedProbes.requests / (assumedProbes.requests + requests) : 0;
 
 /** Below this share, a wrong guess about probes hardly changes a figure. */
-const MIN_NOTABLE_PROBE_SHARE = 0.1;
+export const MIN_NOTABLE_PROBE_SHARE = 0.1;
 
 export const hasNotableAssumedProbes = (counts: UserCounts): boolean =>
   computeAssumedProbeShare(counts) >= MIN_NOTABLE_PROBE_SHARE;

@@ -33,8 +33,8 @@ test.each([true, false])(
     const { run } = await runAppScenario({ ...APP, errorRate: 0, countsProbes, change, inputs }, 1);
 
     expect(run.outputs['failed-metric']).toBe('http: latency');
-    const mean = readStepTable(run.summary).find(({ title }) => title === 'Latency, mean');
-    expect(Number.parseFloat(mean?.overall?.canary ?? ''), run.summary).toBeGreaterThanOrEqual(400);
+    const p99 = readStepTable(run.summary).find(({ title }) => title === 'Latency p99');
+    expect(Number.parseFloat(p99?.overall?.canary ?? '')).toBeGreaterThan(400);
     if (countsProbes) expect(run.summary).not.toContain('Latency p50');
   },
 );
