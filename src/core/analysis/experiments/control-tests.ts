@@ -17,8 +17,14 @@ import { hasCanaryMissedWarmUp } from '../questions/speed/warm-up-end.ts';
 import { type EventRate, scoreHigherRate, scorePoissonShortfall } from '../statistics/poisson.ts';
 import { MIN_ANSWERED_SHARE, RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
 import { listPodHistories, sumPeriods } from '../windows/pod-history.ts';
-import { haveFastPodsSlowedDown } from '../windows/pod-trend.ts';
-import { computeLatencyAllowance, findFailuresAtStart, measureWarmUp, NO_WARM_UP } from '../windows/warm-up.ts';
+import { computeRelativeLatency, haveFastPodsSlowedDown } from '../windows/pod-trend.ts';
+import {
+  computeLatencyAllowance,
+  computeSignificantFactor,
+  findFailuresAtStart,
+  measureWarmUp,
+  NO_WARM_UP,
+} from '../windows/warm-up.ts';
 import { findSlowestRoute, isRouteSlowOnlyInCanary, measureRouteLevels } from './slow-route.ts';
 
 interface ControlReading {
@@ -76,17 +82,26 @@ const hasSlowControlRunLongEnough = ({ canary, pods, laterHalf }: Control, metri
 /** A control counts as fast once each of its pods has served this many requests. */
 const MIN_REQUESTS_OF_FAST_POD = 4 * FIRST_REQUESTS;
 
+/** True if the pods' first scrapes are clearly slow. A busy control's mean hides that, but a young canary's does not. */
+const hasColdStart = (metric: MetricState): boolean => {
+  const firstPeriods = listPodHistories(metric).flatMap((periods) => periods.filter(({ age }) => age < FIRST_REQUESTS));
+  const chanceFactor = computeSignificantFactor(sumPeriods(firstPeriods, 'requests'));
+  return computeRelativeLatency(firstPeriods) / chanceFactor >= RELEVANT_SLOWDOWN.factor;
+};
+
 /**
- * Measures a control's latency, or returns null until its first requests are counted. A fast control explains nothing.
- * A slow one gives its warm-up, and its own level beside the canary's `slowRoute` and `laterHalf`, where those are set.
+ * Measures a control's latency, or returns null until its first requests are counted. A fast control explains at most a
+ * cold start. A slow one gives its warm-up, and its own level beside the canary's `slowRoute` and `laterHalf`.
  */
 const measureControlLatency = ({ control, metric }: RunningControl): ControlReading | null => {
   const { canary, pods, slowRoute, laterHalf } = control;
   const warmUp = measureWarmUp('latency', metric);
   if (warmUp === null) return null;
   const measured = { level: measureLatency(metric), requests: countRequests(metric) };
-  if (isControlFast(measured, canary))
-    return { measured, isComplete: countRequestsOfYoungestPod(metric, pods) >= MIN_REQUESTS_OF_FAST_POD };
+  if (isControlFast(measured, canary)) {
+    const isComplete = countRequestsOfYoungestPod(metric, pods) >= MIN_REQUESTS_OF_FAST_POD;
+    return { measured, isComplete, ...(hasColdStart(metric) && { explanation: { warmUp } }) };
+  }
 
   const onRoute = slowRoute && measureRouteLevels(metric).get(slowRoute.route);
   const explanation = {
