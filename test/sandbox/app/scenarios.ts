@@ -127,13 +127,11 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildBadRelease('500-for-10%-2rps', injectFault(matchShareOfRequests(0.1), failWith500), { rps: 2 }),
   // Releases that are slower than stable.
   buildBadRelease('2x-slower', injectFault(matchEveryRequest, slowDownBy(2))),
-  buildUndecidableRelease('2x-slower-in-one-bucket', {
-    change: injectFault(matchEveryRequest, slowDownBy(2)),
+  buildBadRelease('2x-slower-in-one-bucket', injectFault(matchEveryRequest, slowDownBy(2)), {
     routes: buildSingleRoute(110),
     spread: 0.05,
   }),
-  buildUndecidableRelease('3x-slower-traefik', {
-    change: injectFault(matchEveryRequest, slowDownBy(3)),
+  buildBadRelease('3x-slower-traefik', injectFault(matchEveryRequest, slowDownBy(3)), {
     exporter: 'traefik',
     routes: buildSingleRoute(15),
     spread: 0.25,
