@@ -99,7 +99,9 @@ export const APP_SCENARIOS: readonly Scenario[] = [
     'hangs-after-200-requests',
     injectFault((_, { served }) => served >= 200, respondWithStatus(STATUS_HANGS)),
   ),
+  // At 50 requests a second, 90% of the canary's share cannot be told from the 95% that is tolerated.
   buildUndecidableRelease('drops-connection-10%', {
+    harmLimit: 'too few requests',
     change: injectFault(matchShareOfRequests(0.1), respondWithStatus(STATUS_DROPS)),
   }),
   buildBadRelease(
