@@ -180,7 +180,7 @@ const isReturningToFullLoad = (rollout: Rollout): boolean => {
 };
 
 /** True if the weights, and not a selector switch, give the version under test all traffic. */
-const hasFullWeight = ({ plan, traffic }: Rollout, { versionUnderTest }: MetricState): boolean =>
+export const hasFullWeight = ({ plan, traffic }: Rollout, { versionUnderTest }: MetricState): boolean =>
   traffic.desired.canary === (versionUnderTest === 'canary' ? ALL_TRAFFIC : 0) && plan.target.selectors === undefined;
 
 /** True if the router picks a version for each request, and stable serves at the same time. */

@@ -33,10 +33,12 @@ import { countAnalysedSteps } from '../windows/comparing.ts';
 import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
 import { findExplainingRecheck } from '../windows/rechecks.ts';
 import { type Check, getStepProgress } from './check.ts';
+import { askLastingErrors } from './lasting-errors.ts';
 
 export const askSuccess: Check = (rollout, spec, metric) =>
   pickWorstAnswer(
     askAgainstHistory(rollout, spec, metric),
+    askLastingErrors(rollout, spec, metric),
     askUncountedErrors(rollout, spec, metric),
     askClientAborts(rollout, spec, metric),
     askAnySuccess(rollout, spec, metric),

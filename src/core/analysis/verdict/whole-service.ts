@@ -92,7 +92,7 @@ const listUsableScrapes = (rollout: Rollout, metric: MetricState, version: Versi
   );
 
 /** Returns both versions' newest counts in one stream, and the limit that stable's history sets. Null without one. */
-const buildWindows = (
+export const buildServiceWindows = (
   rollout: Rollout,
   spec: PlannedCounter,
   metric: MetricState,
@@ -141,7 +141,7 @@ const findStreamDegradation = (
   metric: MetricState,
   index: number,
 ): Degradation | null => {
-  const windows = buildWindows(rollout, spec, metric, index);
+  const windows = buildServiceWindows(rollout, spec, metric, index);
   const previous = metric.degraded?.index === index ? metric.degraded : null;
   const answer = windows && findDegradation(windows, previous);
   if (answer === null) return null;
@@ -255,7 +255,7 @@ const judgeDegradedVersions = (
 ): MetricVerdict | null => {
   const { index, ratio, wasRechecked } = degraded;
   const incident = compareWithIncidents(rollout, spec, metric, degraded);
-  const windows = buildWindows(rollout, spec, metric, index);
+  const windows = buildServiceWindows(rollout, spec, metric, index);
   if (incident === 'has-ended' || windows === null) return null;
 
   const state = describeDegradedVersions(spec, metric.streams[index]?.latencyBound ?? null, windows);

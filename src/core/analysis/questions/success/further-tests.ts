@@ -37,7 +37,7 @@ export interface HistoryCounts {
 /** The requests of this rollout alone must have these scores, so that the history is never the whole evidence. */
 const MIN_SCORE_WITHOUT_HISTORY = { toHold: 1, toFail: 1.5 } as const;
 /** An error metric has a single sequential test, whose failed requests a recheck counts. */
-const ERROR_STREAM_INDEX = 0;
+export const ERROR_STREAM_INDEX = 0;
 
 /** If the new version is not the cause, the whole service fails as often at weight 0 as the canary has. */
 const toErrorDoubt = (canary: RequestCounts, stable: RequestCounts): Doubt => {
