@@ -103,6 +103,7 @@ export const EXCUSE_SCENARIOS: readonly Scenario[] = [
   // The canary is only 11% slower than fresh pods of the old version, which is within the tolerance.
   buildUndecidableRelease('2x-slower-with-a-slow-control', {
     ...SERVICE,
+    harmLimit: 'within a stated tolerance',
     change: changeByVersion(slowDownFreshPods(1.8), beTwiceAsSlow),
   }),
   buildBadRelease(

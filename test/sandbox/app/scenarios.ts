@@ -148,7 +148,7 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildBadRelease(
     'error-logs-only',
     injectFault(isCheckoutRequest, () => ({})),
-    { logsErrors: true },
+    { logsErrors: true, inputs: { metrics: '' } },
   ),
   buildBadRelease('hammers-the-database', simulateSharedOverload(failWith500, 0.5)),
   // Good releases, which should not be rolled back.
