@@ -1,6 +1,7 @@
 // Finds the routes on which the canary succeeds where stable fails.
 
 import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
+import type { StepResponses } from '../../../base/model/metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { countUnsuccessfulResponses } from '../counting/service-counts.ts';
@@ -10,14 +11,8 @@ import { MIN_SHARE_OF_BROKEN_ROUTE } from '../statistics/tolerances.ts';
 /** A route is repaired if stable fails it `factor` times as often, with a log-likelihood ratio of `logOdds`. */
 const REPAIR = { factor: 1.5, logOdds: Math.log(20) } as const;
 
-/**
- * Returns, for each route that the canary repairs, the share of its requests that only stable fails. If stable fails
- * 60% and the canary 10%, that is 0.5. A failure is often faster than the real work, so the latency comparison must
- * allow for those requests.
- */
-export const measureRepairedShares = ({ analysis }: Pick<Rollout, 'analysis'>): ReadonlyMap<string, number> => {
-  // A latency metric has no failures by route, so they come from the first error metric that records them.
-  const responses = analysis.metrics.find((metric) => metric.responsesByStep !== undefined)?.responsesByStep ?? [];
+/** Returns the repaired routes in one metric's responses, with their shares. */
+const findRepairs = (responses: readonly StepResponses[]): ReadonlyMap<string, number> => {
   const canary = addRouteCounts(responses.map((step) => step.canary));
   const stable = addRouteCounts(responses.map((step) => step.stable));
   const shares = new Map<string, number>();
@@ -35,3 +30,14 @@ export const measureRepairedShares = ({ analysis }: Pick<Rollout, 'analysis'>): 
   }
   return shares;
 };
+
+/**
+ * Returns, for each route that the canary repairs, the share of its requests that only stable fails. If stable fails
+ * 60% and the canary 10%, that is 0.5. A failure is often faster than the real work, so the latency comparison must
+ * allow for those requests.
+ *
+ * A latency metric has no failures, so they come from the error metrics. Each source names its routes in its own way,
+ * and a router has only the unnamed one. The routes of all sources are listed, and a latency metric looks up its own.
+ */
+export const measureRepairedShares = ({ analysis }: Pick<Rollout, 'analysis'>): ReadonlyMap<string, number> =>
+  new Map(analysis.metrics.flatMap(({ responsesByStep = [] }) => [...findRepairs(responsesByStep)]));
