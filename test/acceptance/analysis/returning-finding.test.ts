@@ -91,3 +91,9 @@ test.each([
     expect(countRechecks(run.stdout)).toBe(rechecks);
   });
 });
+
+test('errors at full load that outlast the recurring incidents are rolled back, and return first', async () => {
+  const { run } = await runAppScenario(getScenario('fails-at-full-load-while-a-dependency-flaps'), 503);
+
+  expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['rolled-back', 2]);
+});

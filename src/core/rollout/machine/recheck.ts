@@ -60,15 +60,22 @@ export const findBlockedRecheckReason = ({ stage, analysis }: Rollout): Reason |
   return isBlocked ? (analysis.rechecks?.at(-1)?.rollbackReason ?? null) : null;
 };
 
+/** All sources count the same requests, so the router and the app may take turns in reporting one problem. */
+const isSameProblem = ({ plan }: Rollout, a: Recheck, b: Recheck): boolean => {
+  const getKind = ({ rollbackReason }: Recheck) =>
+    plan.metrics.find(({ name }) => name === rollbackReason.metric)?.kind;
+  const isSameSymptom = getKind(a) === getKind(b) && a.doubt.signal === b.doubt.signal;
+  return a.rollbackReason.metric === b.rollbackReason.metric || isSameSymptom;
+};
+
 /**
  * True if the recheck shows that the new version is the cause. If both versions were degraded, or the canary had all
- * traffic, an incident may have ended by chance. The same metric must then fail with the weight, and recover without
+ * traffic, an incident may have ended by chance. The same problem must then come with the weight, and end without
  * it, a second time.
  */
 const isNewVersionAtFault = (rollout: Rollout, recheck: Recheck, earlier: readonly Recheck[]): boolean => {
   if (recheck.outcome !== 'recovered') return recheck.outcome === 'stopped';
-  const { metric } = recheck.rollbackReason;
-  const previous = earlier.findLast(({ rollbackReason }) => rollbackReason.metric === metric);
+  const previous = earlier.findLast((other) => isSameProblem(rollout, recheck, other));
   if (previous?.outcome !== 'recovered') return false;
   const lastBreak = listPeriodsWithoutCanary(rollout.analysis).findLast(
     ({ startedAt }) => startedAt < recheck.startedAt,
@@ -96,7 +103,7 @@ const describeConfirmedFinding = ({ outcome, doubt, rollbackReason: { text, caus
 
 const describeDismissedFinding = ({ outcome, doubt, rollbackReason }: Recheck): string => {
   if (outcome === 'continued' && doubt.signal === 'overload')
-    return `This problem continued at weight 0, so the canary's traffic does not cause it. ${rollbackReason.text}`;
+    return `This problem continued at weight 0, so taking the canary's traffic away does not end it at once. ${rollbackReason.text}`;
   return outcome === 'continued'
     ? `The rollout went on, because this problem continued at weight 0. Its likely cause is a client, a change in traffic or an outside incident. ${rollbackReason.text}`
     : `The service recovered at weight 0, and the weight was restored to see whether this problem returns. ${rollbackReason.text}`;
