@@ -258,13 +258,12 @@ const describeImpactOnJobs = (rollout: Rollout): InlineText | null => {
   if (harm?.failures == null) return inlineText`The number of failed jobs is unknown, because no metric counts them.`;
   if (harm.requests === 0) return inlineText`The metrics show no finished job of the canary.`;
   const requests = formatCount(harm.requests);
-  const stuckNote = mayCanaryHang(rollout) ? ' Jobs that it took and did not finish are not counted.' : '';
-  if (harm.failures === 0 && mayCanaryHang(rollout))
-    return inlineText`${boldText(inlineText`The canary finished only ${requests} jobs.`)}${stuckNote}`;
+  if (mayCanaryHang(rollout))
+    return inlineText`${boldText(inlineText`The canary finished only ${requests} jobs.`)} Jobs that it took and did not finish are not counted.`;
   // The logs may have found failures that the counter misses, so a 0 is only what the metrics count.
   if (harm.failures === 0) return inlineText`The metrics count no failure in ${requests} finished jobs on the canary.`;
   const counts = `${formatCount(harm.failures)} of ${harm.isLowerBound ? 'at least ' : ''}${requests}`;
-  return inlineText`${boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${counts} finished jobs failed`)} on the canary.${stuckNote}`;
+  return inlineText`${boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${counts} finished jobs failed`)} on the canary.`;
 };
 
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
@@ -275,7 +274,7 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
     impact = inlineText`${impact} Including possible health probes, the canary's request count is ${formatCount(harm.reportedRequests)}.`;
   if (impact !== null && harm !== null && mayCanaryHaveLostPods(rollout))
     impact = inlineText`${impact} Requests that timed out or reached no ready pod may be missing.`;
-  if (impact !== null && rollout.reason?.cause === 'overload')
+  if (impact !== null && (rollout.reason?.cause === 'overload' || rollout.reason?.cause === 'breaks-stable'))
     impact = inlineText`${impact} Stable's users were affected too, and are not included.`;
   const hasControlFailedUsers = rollout.analysis.rechecks?.some(
     ({ control }) => control?.problem !== undefined && control.servedSince !== undefined,

@@ -29,12 +29,18 @@ const listSignalEvidence = (rollout: Rollout, spec: PlannedCounter, metric: Metr
   return evidence.filter((signal) => signal !== null);
 };
 
+/** A router's series name the router's own pods, which a report must not take for the canary's. */
+const selectFailuresOfCanaryPods = ({ plan }: Rollout, { failuresByPod }: MetricState): MetricState['failuresByPod'] =>
+  Object.fromEntries(
+    Object.entries(failuresByPod).filter(([pod]) => pod.startsWith(`${plan.target.canaryDeployment}-`)),
+  );
+
 export const buildMetricInput = (rollout: Rollout, spec: PlannedCounter, state: MetricState): MetricInput => {
   // A route is repaired if only stable fails its requests. A failure is often faster, so latency must allow for that.
   const repairedShares = spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map();
   return {
     spec,
-    state,
+    state: { ...state, failuresByPod: selectFailuresOfCanaryPods(rollout, state) },
     hasLowTraffic: isLowTrafficStep(rollout, state),
     signalEvidence: listSignalEvidence(rollout, spec, state),
     repairedShares,

@@ -13,7 +13,7 @@ import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { isWithdrawingCanary } from '../../../base/model/until-verdict.ts';
 import { describeJobsBeforeCanary } from '../../../base/model/whole-release.ts';
-import { formatDuration, formatNumber, formatRatio } from '../../../base/util/format.ts';
+import { formatDuration, formatNumber, formatRate, formatRatio } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { getMetricCalibration } from '../counting/calibration.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
@@ -223,7 +223,11 @@ const describeDegradedVersions = (spec: PlannedCounter, bound: number | null, wi
   // A degradation stands through a recheck or a control, after which the windows begin empty.
   if (windows.canary.requests + windows.stable.requests === 0)
     return `no scrape shows yet whether requests still ${symptom} on both versions`;
-  return `requests ${symptom} on both versions: ${formatFailureRates(windows)}, up from ${formatRatio(windows.usualRatio)} before the rollout`;
+  const rise = `up from ${formatRatio(windows.usualRatio)} before the rollout`;
+  const { canary, stable } = windows;
+  if (stable.requests === 0)
+    return `requests still ${symptom}: canary ${formatRate(canary.failures, canary.requests)}, ${rise}`;
+  return `requests ${symptom} on both versions: ${formatFailureRates(windows)}, ${rise}`;
 };
 
 /** Holds the weight while an incident may end, and then fails the canary. `state` describes the degradation. */
