@@ -164,7 +164,6 @@ export const BLIND_METRICS_CASES: readonly RealNodeCase[] = [
     title: 'each new worker pod stops for good after 60 jobs',
     ...WORKER_SETUP,
     play: async (scene) => {
-      // In steps of a minute, fresh pods hide the stall, and the release is promoted with a warning.
       await runBadCase(scene, { ...WORKER, flags: '--no-data-timeout 1m', tag: 'stall' });
     },
   },
@@ -181,11 +180,7 @@ export const BLIND_METRICS_CASES: readonly RealNodeCase[] = [
     title: "a quarter of the requests get a 502 that Caddy's duration counter omits",
     ...CADDY_SETUP,
     play: async (scene) => {
-      const release = await releaseAfterInit(scene, buildCaddyRelease(scene, 'dead-upstream'));
-      // A rollback also needs a clear lack of responses, which depends on how kube-proxy spreads the requests.
-      const headline = getHeadline(release);
-      const isFlagged = release.run.outputs['status'] === 'rolled-back' || /⚠️ it logs errors/.test(headline);
-      scene.claim('the release is rolled back, or its headline warns of the logs', isFlagged, headline);
+      const release = await runBadCase(scene, buildCaddyRelease(scene, 'dead-upstream'));
       expectReportMatches(scene, release, "quotes Caddy's error", /connection refused/);
     },
   },
