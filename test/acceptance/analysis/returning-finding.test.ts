@@ -97,3 +97,9 @@ test('errors at full load that outlast the recurring incidents are rolled back, 
 
   expect([run.outputs['status'], countRechecks(run.stdout)], run.stdout).toEqual(['rolled-back', 2]);
 });
+
+test("a recurring incident that falls wholly into one of the canary's 30 s scrapes does not count against it", async () => {
+  const { run } = await runAppScenario(getScenario('dependency-flaps'), 504);
+
+  expect(run.outputs['status'], run.stdout).toBe('promoted');
+});

@@ -28,6 +28,11 @@ export const UNANSWERED: Symptom = { signal: 'unanswered', countKind: REQUESTS_K
 /** Returns the count name of the failed or slow requests in a metric's sequential test with this index. */
 export const toStreamCountName = (index: number): string => `stream-${index}`;
 
+/** An error metric has a single sequential test. */
+export const ERROR_STREAM_INDEX = 0;
+/** The failed requests of an error metric, on all routes. */
+export const ALL_ERRORS: Symptom = { signal: 'errors', countKind: toStreamCountName(ERROR_STREAM_INDEX), route: null };
+
 /** Counts the responses with a symptom. A 3xx or 4xx status counts under its group, and under all client errors. */
 export const countSymptom = (counts: RouteCounts, { countKind, route }: Pick<Symptom, 'countKind' | 'route'>): number =>
   sumMatchingCounts(counts, (name, countRoute) => {

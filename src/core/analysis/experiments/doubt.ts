@@ -18,7 +18,7 @@ import {
   sumServiceCounts,
 } from '../counting/service-counts.ts';
 import type { SymptomAssessment } from '../questions/scored-metric.ts';
-import { compareWithRecurringIncidents } from '../service/recurring-incidents.ts';
+import { compareWithRecurringIncidents, isStableInRecurringIncident } from '../service/recurring-incidents.ts';
 import { computePoissonLogLikelihoodRatio, scoreHigherRate } from '../statistics/poisson.ts';
 import { findExplainingRecheck, getLastRecheckEnd, getRecheckDurationMs } from '../windows/rechecks.ts';
 
@@ -240,7 +240,8 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
   // Taking the canary's traffic away cannot test the updated stable.
   if (metric.versionUnderTest !== 'canary') return { kind: 'certain' };
   // With a random split, the errors of a client or an incident would show on stable too.
-  if (symptom.signal === 'errors' && areRequestsSplitAtRandom(rollout)) return { kind: 'certain' };
+  if (symptom.signal === 'errors' && areRequestsSplitAtRandom(rollout))
+    return { kind: isStableInRecurringIncident(rollout.plan, metric) ? 'unmeasured' : 'certain' };
   if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
 
   const lastRecheck = rollout.analysis.rechecks?.at(-1);

@@ -7,7 +7,8 @@ import type { Plan } from '../../../base/model/plan.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { countAllRequests, countSymptom, sumScrapeReadings } from '../counting/service-counts.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
+import { ALL_ERRORS, countAllRequests, countSymptom, sumScrapeReadings } from '../counting/service-counts.ts';
 import { RELEVANT_SLOWDOWN } from '../statistics/tolerances.ts';
 
 /** Returns how long the recurring incidents in stable's history lasted, or 0 if it has none. */
@@ -50,4 +51,17 @@ export const compareWithRecurringIncidents = (
   for (let agoMs = windowMs; agoMs < longestIncidentMs; agoMs += windowMs)
     if (!isRaised(sumWindow(agoMs))) return 'may-end';
   return 'lasts-longer';
+};
+
+/**
+ * True while stable's own failures may be the next recurring incident. The versions are scraped at different moments,
+ * so until it ends, one of them can show more of it than the other.
+ */
+export const isStableInRecurringIncident = (plan: Plan, metric: MetricState): boolean => {
+  const { recentScrapes } = metric;
+  const { history } = getMetricCalibration(plan.analysis, metric.name);
+  if (recentScrapes === undefined || history === null) return false;
+  const readings = { ...recentScrapes.readings, canary: [] };
+  const stableAlone = { ...metric, recentScrapes: { ...recentScrapes, readings } };
+  return compareWithRecurringIncidents(plan, stableAlone, ALL_ERRORS, history.failureRatio) === 'may-end';
 };

@@ -2,10 +2,9 @@
 // needs minutes to prove a fault that only shows at full load. How long the failures last tells it from an incident.
 
 import { formatRate, formatRatio } from '../../../base/util/format.ts';
-import { toStreamCountName } from '../counting/service-counts.ts';
+import { ALL_ERRORS, ERROR_STREAM_INDEX } from '../counting/service-counts.ts';
 import { canRecheckMetric, hasFullWeight, isSymptomExplained } from '../experiments/doubt.ts';
 import { buildVerdict, holdForEvidence } from '../questions/answer.ts';
-import { ERROR_STREAM_INDEX } from '../questions/success/further-tests.ts';
 import { isClearlyAbove } from '../questions/whole-service.ts';
 import { compareWithRecurringIncidents, getRecurringIncidentMs } from '../service/recurring-incidents.ts';
 import { computeFailureRatio } from '../statistics/evidence.ts';
@@ -25,9 +24,8 @@ export const askLastingErrors: Check = (rollout, spec, metric) => {
   const { canary, usualRatio } = windows;
   if (!isClearlyAbove(canary, Math.max(usualRatio, spec.floor ?? 0), WITHOUT_BURSTS)) return null;
 
-  const symptom = { signal: 'errors', countKind: toStreamCountName(ERROR_STREAM_INDEX), route: null } as const;
-  const incident = compareWithRecurringIncidents(rollout.plan, metric, symptom, usualRatio);
-  if (incident === 'has-ended' || isSymptomExplained(rollout, metric, symptom)) return null;
+  const incident = compareWithRecurringIncidents(rollout.plan, metric, ALL_ERRORS, usualRatio);
+  if (incident === 'has-ended' || isSymptomExplained(rollout, metric, ALL_ERRORS)) return null;
 
   const state = `canary ${formatRate(canary.failures, canary.requests)}, up from ${formatRatio(usualRatio)} before the rollout`;
   if (incident === 'may-end') {
@@ -36,6 +34,6 @@ export const askLastingErrors: Check = (rollout, spec, metric) => {
   }
   return {
     ...buildVerdict('failed', `${state}. That has lasted longer than the incidents in stable's history`),
-    recheckCause: { ...symptom, degradedLevel: computeFailureRatio(canary), healthyLevel: usualRatio },
+    recheckCause: { ...ALL_ERRORS, degradedLevel: computeFailureRatio(canary), healthyLevel: usualRatio },
   };
 };

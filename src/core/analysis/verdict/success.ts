@@ -28,6 +28,7 @@ import {
 import { findWorstRoute, formatRouteErrorRates } from '../questions/success/route-errors.ts';
 import { formatFailureRates } from '../questions/verdict-text.ts';
 import { getCurrentDispersion } from '../service/dispersion-learning.ts';
+import { getRecurringIncidentMs } from '../service/recurring-incidents.ts';
 import { sanitiseCounts, ZERO_COUNTS } from '../statistics/evidence.ts';
 import { countAnalysedSteps } from '../windows/comparing.ts';
 import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
@@ -60,6 +61,8 @@ const canCompareWithHistory = (rollout: Rollout, spec: PlannedCounter): boolean 
   if (spec.judge !== 'comparison' || !canRecheckMetric(rollout, spec)) return false;
   // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
   if (hasStickySessions(rollout.plan.target)) return false;
+  // The totals of such a service depend on the weight at which an incident came, and a recheck cannot rule one out.
+  if (getRecurringIncidentMs(rollout.plan) > 0) return false;
   // Errors that continued in a recheck show that the history no longer describes the service.
   return findExplainingRecheck(rollout, spec.name, 'errors') === undefined;
 };

@@ -6,7 +6,7 @@ import type { MetricVerdict } from '../../../../base/model/metric.ts';
 import type { Doubt } from '../../../../base/model/recheck.ts';
 import { formatDuration, formatRate } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
-import { toStreamCountName } from '../../counting/service-counts.ts';
+import { ALL_ERRORS } from '../../counting/service-counts.ts';
 import type { EvidenceSettings } from '../../statistics/evidence.ts';
 import {
   addRequestCounts,
@@ -36,13 +36,11 @@ export interface HistoryCounts {
 
 /** The requests of this rollout alone must have these scores, so that the history is never the whole evidence. */
 const MIN_SCORE_WITHOUT_HISTORY = { toHold: 1, toFail: 1.5 } as const;
-/** An error metric has a single sequential test, whose failed requests a recheck counts. */
-export const ERROR_STREAM_INDEX = 0;
 
 /** If the new version is not the cause, the whole service fails as often at weight 0 as the canary has. */
 const toErrorDoubt = (canary: RequestCounts, stable: RequestCounts): Doubt => {
   const levels = { degradedLevel: computeFailureRatio(canary), healthyLevel: computeFailureRatio(stable) };
-  return { signal: 'errors', countKind: toStreamCountName(ERROR_STREAM_INDEX), route: null, ...levels };
+  return { ...ALL_ERRORS, ...levels };
 };
 
 /**
