@@ -22,8 +22,8 @@ const buildPodSeries = (pod: string, total: number): Series => ({
   ],
 });
 
-/** Returns the verdict's explanation for a canary with two ready pods, of which `a` fails half of its requests. */
-const explainVerdictWithOtherPods = (others: readonly Series[]): string => {
+/** Returns the verdict's explanation for a canary with two ready pods, if `pod` fails half of its requests. */
+const explainVerdictWithOtherPods = (others: readonly Series[], pod = 'checkout-canary-a'): string => {
   const rollout: Rollout = {
     ...buildRolloutAtFirstWeight(),
     observation: { ...EMPTY_OBSERVATION, canary: { ...buildStatusWithInstances({}), ready: 2 } },
@@ -32,8 +32,8 @@ const explainVerdictWithOtherPods = (others: readonly Series[]): string => {
     metric: 'errors',
     version: 'canary',
     kind: 'counters',
-    requests: [buildPodSeries('a', 100), ...others],
-    failures: [buildPodSeries('a', 50)],
+    requests: [buildPodSeries(pod, 100), ...others],
+    failures: [buildPodSeries(pod, 50)],
   };
   const stable = {
     ...buildErrorCounterSample('stable', [0, 0], ROLLOUT_START),
@@ -44,7 +44,11 @@ const explainVerdictWithOtherPods = (others: readonly Series[]): string => {
 };
 
 test('blames a single pod only if other pods were counted too, not if they have just started', () => {
-  expect(explainVerdictWithOtherPods([buildPodSeries('b', 100)])).toMatch(/\ba\b.*\b2 pods/);
+  expect(explainVerdictWithOtherPods([buildPodSeries('b', 100)])).toMatch(/checkout-canary-a\b.*\b2 pods/);
   expect(explainVerdictWithOtherPods([])).not.toMatch(/\bpods?\b/);
   expect(explainVerdictWithOtherPods([{ id: 'b', pod: 'b', points: [[NOW, 9]] }])).not.toMatch(/\bpods?\b/);
+});
+
+test("does not blame a router's pod", () => {
+  expect(explainVerdictWithOtherPods([buildPodSeries('traefik-b', 100)], 'traefik-a')).not.toMatch(/\bpods?\b/);
 });
