@@ -510,8 +510,8 @@ const renderMigrationSummary = (result) => {
 /** Renders the migration report as Markdown without tables, whose rows would be too wide for a console. */
 const renderMigrationLog = (result) => renderMigrationReportBlocks(result, true).slice(1).join('\n\n');
 
-// EXTERNAL MODULE: ./lib/report/comment.js + 14 modules
-var comment = __webpack_require__(54024);
+// EXTERNAL MODULE: ./lib/report/comment.js + 15 modules
+var comment = __webpack_require__(40390);
 // EXTERNAL MODULE: ./lib/report/plain-text.js + 1 modules
 var plain_text = __webpack_require__(49417);
 // EXTERNAL MODULE: ./lib/report/result.js
