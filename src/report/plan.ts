@@ -18,8 +18,8 @@ import { doesHelmRunLast, isStableUpdatedInPlace } from '../base/model/serving.t
 import type { Target } from '../base/model/target.ts';
 import { endsAtVerdict } from '../base/model/until-verdict.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
-import { roundOffFloatError } from '../base/promql/arithmetic.ts';
 import { formatCount, formatDuration, formatResourceAmount, formatWeight } from '../base/util/format.ts';
+import { roundOffFloatError } from '../base/util/sums.ts';
 import type { Ms, VersionRole } from '../base/util/units.ts';
 import { computeMinStepDuration } from '../core/analysis/timing.ts';
 import { formatPlanAllTrafficPhrase } from '../core/rollout/status.ts';
@@ -39,7 +39,7 @@ import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
 import { describePlannedSources } from './sources.ts';
-import { formatMetricName, formatStepSuffix, listRouteDisplayNames } from './subject.ts';
+import { formatEffectiveWeight, formatMetricName, formatStepSuffix, listRouteDisplayNames } from './subject.ts';
 import { formatOldAndNewVersion, hasNewImage } from './versions.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { describePlannedCheckWorkflows } from './workflows.ts';
@@ -405,12 +405,8 @@ const renderPlannedStepsTable = (plan: Plan): string => {
   return renderMarkdownTable(columns, plan.steps);
 };
 
-/** Shows both weights if the router cannot express the configured one, such as `5% (as 25%)`. */
-const formatPlannedWeight = (step: PlannedStep): string => {
-  if (step.configuredWeight !== step.weight)
-    return `${formatWeight(step.configuredWeight)} (as ${formatWeight(step.weight)})`;
-  return `${formatWeight(step.weight)}${formatStepSuffix(step)}`;
-};
+const formatPlannedWeight = (step: PlannedStep): string =>
+  `${formatEffectiveWeight(step.weight, step.configuredWeight)}${formatStepSuffix(step)}`;
 
 const renderPlannedChangesTable = (details: PlanDetails): string =>
   markdownTable(

@@ -1,7 +1,10 @@
 // The audit with which every test of a whole release ends. test/README.md describes it.
+
 import { checkCounts } from './counts.ts';
 import { checkData } from './data.ts';
+import { checkHarm, type HarmLimit } from './harm.ts';
 import { checkLeftovers } from './leftovers.ts';
+import { checkReadability } from './readability.ts';
 import type { RecordedRun, WorldRecord } from './record.ts';
 import { checkSecrets } from './secrets.ts';
 import { checkThresholds } from './thresholds.ts';
@@ -18,8 +21,10 @@ const CHECKS = {
   'version and weight': checkEachRun(checkVersionAndWeight),
   counts: checkEachRun(checkCounts),
   thresholds: checkEachRun(checkThresholds),
+  harm: checkEachRun(checkHarm),
   leftovers: checkEachRun(checkLeftovers),
   data: checkEachRun(checkData),
+  readability: checkEachRun((_record, { summary }) => checkReadability(summary)),
   secrets: checkSecrets,
 } as const;
 
@@ -27,8 +32,11 @@ export type AuditCheck = keyof typeof CHECKS;
 
 export const AUDIT_CHECKS = Object.keys(CHECKS) as readonly AuditCheck[];
 
-/** The checks that a test opts out of, each with the reason why the record cannot judge that test. */
-export type SkippedChecks = Partial<Record<AuditCheck, string>>;
+/** Says why the record cannot judge a test. For `harm`, it names the limit that lets a harmful version through. */
+export type SkipReason<Check extends AuditCheck> = Check extends 'harm' ? HarmLimit : string;
+
+/** The checks that a test opts out of. */
+export type SkippedChecks = { [Check in AuditCheck]?: SkipReason<Check> };
 
 export interface AuditFault {
   readonly check: AuditCheck;

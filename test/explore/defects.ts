@@ -59,7 +59,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'the analysis always passes',
-    file: 'src/core/analysis/comparison/metric-verdict.ts',
+    file: 'src/core/analysis/verdict/metric-verdict.ts',
     find: 'verdict: computeVerdict(rollout, spec, metric, comparison) }',
     put: "verdict: { kind: 'pass', evidenceScore: 1, explanation: '' } }",
   },
@@ -84,7 +84,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'a weight is not held',
     file: 'src/core/rollout/machine/phases/progressing.ts',
-    find: "if (rollout.stage.heldMs < getCurrentPlannedStep(rollout).intervalMs) return 'the step interval';",
+    find: "if (!isStepIntervalOver(rollout)) return 'the step interval';",
     put: '',
   },
   {

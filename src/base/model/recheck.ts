@@ -50,6 +50,13 @@ const controlSchema = z.object({
   slowRoute: z
     .object({ route: textSchema, canary: symptomLevelSchema, measured: symptomLevelSchema.exactOptional() })
     .exactOptional(),
+  /**
+   * Set for the control that settles a slowdown in the last step. It runs for the `requests` that all canary pods had
+   * served. The levels are the latency in the later half of each pod's requests.
+   */
+  laterHalf: z
+    .object({ requests: countSchema, canary: symptomLevelSchema, measured: symptomLevelSchema.exactOptional() })
+    .exactOptional(),
   /** The requests that the canary had been serving, which the control should serve too. */
   requestsPerSecond: countSchema.exactOptional(),
   /** The node that the next pods avoid. It ran the canary's oldest pods, which gave most of the evidence. */
@@ -87,6 +94,8 @@ export const recheckSchema = z.object({
   outcome: z.enum(['stopped', 'recovered', 'continued', 'no-data']).nullable(),
   /** When the canary's weight was in effect again. Null until then. */
   restoredAt: instantSchema.nullable(),
+  /** When the metric last had no data while a `recovered` symptom could still return. Its time starts again then. */
+  lastOutageAt: instantSchema.exactOptional(),
   /**
    * If the symptom continued, the counts of both versions at weight 0, and the time that they cover. They are the
    * service's level without the canary, and become null again when the service falls below it.

@@ -124,6 +124,17 @@ describe.each(Object.keys(SPLITS) as Split[])('an app with only an access log, %
     expect(result.status).toBe('rolled-back');
   });
 
+  test('is rolled back if a third of the requests hang, and stable has only just been released', async () => {
+    const change = injectFault(matchShareOfRequests(0.35), hang);
+    const { result, text } = await releaseApp(split, {
+      change,
+      historyMs: 90_000,
+      inputs: { 'no-data-timeout': '1m' },
+    });
+
+    expect(result.status, text).toBe('rolled-back');
+  });
+
   test('is rolled back if it is three times slower', async () => {
     const change = injectFault(matchEveryRequest, slowDownBy(3));
     const { result } = await releaseApp(split, { accessLog: 'fastify', change });
@@ -152,6 +163,14 @@ describe('a busy service whose log is cut off', () => {
 
     expect(result).toMatchObject(PROMOTED);
   });
+});
+
+test('a version that hangs after 25 requests is rolled back without a router', async () => {
+  const change: Scenario['change'] = (_, { isNew, served }) => (isNew && served > 25 ? hang() : null);
+  const inputs = { interval: '30s' };
+  const { result, summary } = await releaseApp('by pod count', { rps: 8, replicas: 2, change, inputs });
+
+  expect(result.status, summary).toBe('rolled-back');
 });
 
 test.each([1, 2, 3, 4])('a good version with three keep-alive clients is promoted (seed %i)', async (seed) => {

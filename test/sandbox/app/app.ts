@@ -2,7 +2,7 @@
 // scrapes, and each pod has its own scrape offset.
 import type { RecordedRequest } from '../../audit/record.ts';
 import type { ExposedSample } from '../counters.ts';
-import { appendSample, type SeriesStore } from '../prometheus/samples.ts';
+import { appendSample, getCachedSeriesKey, type SeriesStore } from '../prometheus/samples.ts';
 import { createNamedRandomStreams } from '../random.ts';
 import { formatAccessLog } from './access-log.ts';
 import {
@@ -118,6 +118,11 @@ interface AppState {
 
 const scrapeTarget = (samples: SeriesStore, target: ScrapeTarget, at: number, isGone = false): void => {
   for (const { labels, value } of target.series) appendSample(samples, labels, at, isGone ? null : value);
+  // The first scrape that lacks a series gives it a staleness marker.
+  for (const labels of target.deletedSeries) {
+    const [lastAt, lastValue] = samples.get(getCachedSeriesKey(labels))?.points.at(-1) ?? [at, null];
+    if (lastAt < at && lastValue !== null) appendSample(samples, labels, at, null);
+  }
 };
 
 const syncPods = (state: AppState, now: number): void => {
@@ -238,12 +243,21 @@ const logResponse = (state: AppState, pod: Pod, response: Response, userAgent: s
     state.platform.writeLog?.(pod.name, at, line);
 };
 
-const recordResponse = (state: AppState, { pod, service }: Destination, response: Response, now: number): void => {
+const recordResponse = (
+  state: AppState,
+  { pod, service }: Destination,
+  response: Response,
+  now: number,
+  isCausedByClient: boolean,
+): void => {
   const finalResponse = response.code === STATUS_HANGS ? { ...response, ms: CLIENT_TIMEOUT_MS } : response;
-  const { code, ms } = finalResponse;
-  state.platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms });
+  const { code, ms, harmed } = finalResponse;
+  const causes = { ...(isCausedByClient && { isCausedByClient }), ...(harmed && { isCausedByRelease: harmed }) };
+  state.platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms, ...causes });
   const finish = (at: number): void => {
     logResponse(state, pod, finalResponse, 'Mozilla/5.0 (X11; Linux x86_64)', at);
+    if (state.scenario.logsErrors && pod.isNew && harmed)
+      state.platform.writeLog?.(pod.name, at, 'ERROR TypeError: order.total is undefined');
     const isNewConnection = state.random.workers() < NEW_CONNECTION_SHARE;
     const target = isNewConnection ? pickWorker(state, pod) : pod.target;
     countRequestInPod(state.scenario, { name: pod.name, isNew: pod.isNew, target }, finalResponse);
@@ -309,7 +323,7 @@ const serveUsers = (state: AppState, backends: readonly AppBackend[], now: numbe
     if (scenario.queueTimeoutMs !== undefined)
       response = waitInQueue(pod, response, now - (TICK_MS * remaining) / arrivals, scenario.queueTimeoutMs);
     totals.harmed += Number(response.harmed === true);
-    recordResponse(state, destination, response, now);
+    recordResponse(state, destination, response, now, visitor?.isFailing === true);
   }
 };
 
@@ -322,7 +336,7 @@ const serveExtraClient = (state: AppState, backends: readonly AppBackend[], now:
   for (let remaining = drawArrivalCount(state, client.rps); remaining > 0; remaining -= 1) {
     const destination = isStuck ? { pod: firstNewPod, service: CANARY_SERVICE } : pickDestination(state, backends);
     if (destination !== null)
-      recordResponse(state, destination, { ...client, ms: drawLatencyMs(state, client.ms) }, now);
+      recordResponse(state, destination, { ...client, ms: drawLatencyMs(state, client.ms) }, now, true);
   }
 };
 

@@ -1,3 +1,4 @@
+import type { HarmLimit } from '../../audit/harm.ts';
 import type { RbacRule } from '../cluster/access.ts';
 import type { ExposedSample } from '../counters.ts';
 import type { PrometheusOptions } from '../prometheus/index.ts';
@@ -92,6 +93,8 @@ export interface Scenario {
   readonly name: string;
   /** The correct outcome. `limit` means that request counts cannot decide it (docs/concepts/analysis-limits.md). */
   readonly expect: 'promoted' | 'rolled-back' | 'limit';
+  /** The limit that lets this harmful version through. Without one, its promotion fails the audit. */
+  readonly harmLimit?: HarmLimit;
   /** A pattern that the job summary must match as well. */
   readonly summaryPattern?: RegExp;
   /** User requests per second. Defaults to 50. */
@@ -166,7 +169,7 @@ export interface Scenario {
   readonly accessLog?: AccessLogFormat;
   /** The new version's `accessLog`, if it differs. */
   readonly newAccessLog?: AccessLogFormat;
-  /** True if the new version logs errors. */
+  /** True if the new version logs an error for each request that it harms. */
   readonly logsErrors?: boolean;
   /** Set for a service's second release: what was different during its first, promoted release. */
   readonly earlierRelease?: Pick<Scenario, 'change' | 'bypass' | 'rps'>;

@@ -93,14 +93,24 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildBadRelease('hangs-all-probes-not-counted', injectFault(matchEveryRequest, respondWithStatus(STATUS_HANGS)), {
     countsProbes: false,
   }),
+  buildBadRelease('hangs-20%', injectFault(matchShareOfRequests(0.2), respondWithStatus(STATUS_HANGS))),
   buildBadRelease('hangs-30%', injectFault(matchShareOfRequests(0.3), respondWithStatus(STATUS_HANGS))),
   buildBadRelease(
     'hangs-after-200-requests',
     injectFault((_, { served }) => served >= 200, respondWithStatus(STATUS_HANGS)),
   ),
+  // At 50 requests a second, 90% of the canary's share cannot be told from the 95% that is tolerated.
   buildUndecidableRelease('drops-connection-10%', {
+    harmLimit: 'too few requests',
     change: injectFault(matchShareOfRequests(0.1), respondWithStatus(STATUS_DROPS)),
   }),
+  buildBadRelease(
+    'drops-connection-12%-120rps',
+    injectFault(matchShareOfRequests(0.12), respondWithStatus(STATUS_DROPS)),
+    {
+      rps: 120,
+    },
+  ),
   buildBadRelease('hangs-30%-traefik', injectFault(matchShareOfRequests(0.3), respondWithStatus(STATUS_HANGS)), {
     exporter: 'traefik',
   }),
@@ -119,13 +129,11 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildBadRelease('500-for-10%-2rps', injectFault(matchShareOfRequests(0.1), failWith500), { rps: 2 }),
   // Releases that are slower than stable.
   buildBadRelease('2x-slower', injectFault(matchEveryRequest, slowDownBy(2))),
-  buildUndecidableRelease('2x-slower-in-one-bucket', {
-    change: injectFault(matchEveryRequest, slowDownBy(2)),
+  buildBadRelease('2x-slower-in-one-bucket', injectFault(matchEveryRequest, slowDownBy(2)), {
     routes: buildSingleRoute(110),
     spread: 0.05,
   }),
-  buildUndecidableRelease('3x-slower-traefik', {
-    change: injectFault(matchEveryRequest, slowDownBy(3)),
+  buildBadRelease('3x-slower-traefik', injectFault(matchEveryRequest, slowDownBy(3)), {
     exporter: 'traefik',
     routes: buildSingleRoute(15),
     spread: 0.25,
@@ -137,7 +145,11 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildBadRelease('route-2%-10x-slower', injectFault(isCheckoutRequest, slowDownBy(10))),
   // Faults that do not appear in the request counters, or that appear in those of both versions.
   { name: 'oom-after-4min', expect: 'rolled-back', oomSeconds: 240 },
-  buildUndecidableRelease('error-logs-only', { change: injectFault(isCheckoutRequest, () => ({})), logsErrors: true }),
+  buildBadRelease(
+    'error-logs-only',
+    injectFault(isCheckoutRequest, () => ({})),
+    { logsErrors: true, inputs: { metrics: '' } },
+  ),
   buildBadRelease('hammers-the-database', simulateSharedOverload(failWith500, 0.5)),
   // Good releases, which should not be rolled back.
   buildGoodRelease('cold-30s', { change: simulateColdStart(15) }),
@@ -252,6 +264,7 @@ export const EXPORTER_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('root-probe/equal-0.5rps', { probePath: '/', routes: ROUTES_WITH_ROOT, rps: 0.5 }),
   buildGoodRelease('bound-500ms/3x-slower-below-it', {
     ...{ change: slowDownHarmlessly(3), routes: buildSingleRoute(40), spread: 0.2 },
+    harmLimit: 'the team asked for it',
     inputs: { metrics: '- { preset: auto, bound: 500ms }' },
   }),
   buildBadRelease('bound-500ms/450ms-to-550ms', injectFault(matchEveryRequest, slowDownBy(550 / 450)), {

@@ -94,6 +94,23 @@ const withQuality = (metric: UnknownRecord): UnknownRecord => {
   return { ...metric, quality: { canary: toQuality('hasCounterDrop'), stable: toQuality('hasStableCounterDrop') } };
 };
 
+/** The questions now decide these doubts. Their texts stay among the rollout's warnings. */
+const REMOVED_CONCERNS: readonly unknown[] = [
+  'uncounted-errors',
+  'low-share',
+  'silent-pods',
+  'unreliable-counters',
+  'stable-degrades',
+  'slower',
+  'did-not-return',
+];
+
+const withoutRemovedConcerns = (analysis: UnknownRecord): UnknownRecord => {
+  const { concerns } = analysis;
+  if (!Array.isArray(concerns)) return analysis;
+  return { ...analysis, concerns: concerns.filter((concern) => !REMOVED_CONCERNS.includes(asRecord(concern)['kind'])) };
+};
+
 const EVIDENCE_EDITS: readonly JsonEdit[] = [
   ['', ({ ceiling, ...evidence }) => ({ ...evidence, ceilingLogRatios: asRecord(ceiling)['subject'] })],
   ['starts', addDefaults({ riskDifference: { weight: 0, sum: 0 } })],
@@ -123,8 +140,10 @@ const ROLLOUT_EDITS: readonly JsonEdit[] = [
   ['plan.target.wholeRelease', addDefaults({ fieldOwners: {} })],
   ['stage', addDefaults({ wasPolled: false })],
   ['record', addDefaults({ weightChanges: [], findings: [] })],
+  ['analysis', withoutRemovedConcerns],
   ['analysis.metrics', withTotalsBeforeSteps],
   ['analysis.metrics', withQuality],
+  ['analysis.metrics.degraded', addDefaults({ canary: 'degraded' })],
   ['analysis.metrics.traffic.countsByStep', addDefaults({ canaryPodMs: 0 })],
   ['analysis.metrics.latencyProfiles', addDefaults({ meanLatencyLogEvidence: {} })],
   ['analysis.metrics.podAges', addDefaults({ progressByPod: {} })],

@@ -8,7 +8,7 @@ import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { type Cursors, getPodFirstSeenTime, type Increment, isValidCounterValue, sumIncrements } from './increments.ts';
 import { mapSampleSeries } from './new-series.ts';
-import { type CounterSample, groupSeriesByRole } from './scrape-counts.ts';
+import { type CounterSample, groupSeriesByRole, type ListsByRole } from './scrape-counts.ts';
 
 /** The saved state must fit into a ConfigMap, however many pods stable has. */
 const MAX_SAVED_PODS = 200;
@@ -17,29 +17,39 @@ const MAX_SAVED_PODS = 200;
 const toPodKey = (version: VersionRole, pod: string | null): string => `${version}|${pod ?? ''}`.slice(0, 260);
 
 /** Returns a pod's counters at an earlier job's last direct scrape, until this job has read the pod. */
-const findEarlierJobCounters = (metric: MetricState, version: VersionRole, pod: string | null): RequestCounts | null =>
-  getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) === null
-    ? (metric.directScrapeSums?.[toPodKey(version, pod)] ?? null)
-    : null;
+const findEarlierJobCounters = (
+  metric: MetricState,
+  version: VersionRole,
+  pod: string | null,
+): RequestCounts | null => {
+  const hasThisJobReadPod = getPodFirstSeenTime(metric.cursors, version, pod) !== null;
+  return hasThisJobReadPod ? null : (metric.directScrapeSums?.[toPodKey(version, pod)] ?? null);
+};
 
-/** Starts a series at zero if the earlier job scraped its pod before Prometheus had a point of it. */
+/**
+ * Adds a point of zero at `since` to each series that begins later, if an earlier job scraped its pod directly. The
+ * whole counter then becomes an increase, from which `withoutRequestsCountedAhead` removes the earlier job's part.
+ */
 export const withZeroStartOfSeriesCountedAhead = (
   metric: MetricState,
   sample: CounterSample,
   since: Ms,
-): CounterSample =>
-  metric.directScrapeSums === undefined
-    ? sample
-    : mapSampleSeries(sample, (series) =>
-        findEarlierJobCounters(metric, sample.version, series.pod) !== null && (series.points[0]?.[0] ?? 0) > since
-          ? { ...series, points: [[since, 0], ...series.points] }
-          : series,
-      );
+): CounterSample => {
+  if (metric.directScrapeSums === undefined) return sample;
+  return mapSampleSeries(sample, (series) => {
+    const wasScrapedEarlier = findEarlierJobCounters(metric, sample.version, series.pod) !== null;
+    const firstPointAt = series.points[0]?.[0] ?? 0;
+    return wasScrapedEarlier && firstPointAt > since ? { ...series, points: [[since, 0], ...series.points] } : series;
+  });
+};
 
 const sumLatestValues = (series: readonly Series[]): number =>
   sumBy(series, ({ points }) => points.findLast(([, value]) => isValidCounterValue(value))?.[1] ?? 0);
 
-/** Returns the fraction of each scrape's increase that remains once the first `overlap` requests are removed. */
+/**
+ * Returns by scrape time the fraction of each increase that remains once the first `overlap` requests are removed.
+ * Increases of 10, 10 and 10 with an overlap of 15 give 0 and 0.5. A scrape that loses nothing has no entry.
+ */
 const listRemainingFractions = (increments: readonly Increment[], overlap: number): ReadonlyMap<Ms, number> => {
   const fractions = new Map<Ms, number>();
   let rest = overlap;
@@ -51,55 +61,105 @@ const listRemainingFractions = (increments: readonly Increment[], overlap: numbe
   return fractions;
 };
 
-interface PollIncrements {
-  /** The increments of each series group, in the order of `groupSeriesByRole`. */
-  readonly increments: readonly (readonly Increment[])[];
+export interface PollIncrements {
+  readonly increments: ListsByRole<Increment>;
   readonly cursors: Cursors;
 }
 
+/** The part of one counter's increase that an earlier job has counted. */
+interface Overlap {
+  /** By scrape time, the fraction of this poll's increase that is new. */
+  readonly fractions: ReadonlyMap<Ms, number>;
+  /** The requests that later polls still have to remove. */
+  readonly remaining: number;
+  /** The value up to which both jobs together have counted. */
+  readonly countedValue: number;
+}
+
+type CounterRole = keyof RequestCounts;
+type OverlapsByPod = ReadonlyMap<string | null, Readonly<Record<CounterRole, Overlap>>>;
+
+const groupCountersByPod = <Item extends Series | Increment>({ requests, failures }: ListsByRole<Item>) => ({
+  requests: Map.groupBy(requests, ({ pod }) => pod),
+  failures: Map.groupBy(failures, ({ pod }) => pod),
+});
+
 /**
- * Removes the requests that an earlier job has counted, and records how far this job is ahead. Pods are compared by
- * the sums of their counters, because a direct scrape and Prometheus label the same series differently.
+ * Measures one pod's overlap. If the earlier job counted up to 120 and this poll reads from 100 to 115, all 15 are
+ * removed, 5 remain, and the pod is still counted up to 120. If that job stopped below 100, nothing is removed.
+ * `earlierValue` is known only in this job's first poll of the pod. Later polls get the remainder as `carriedOverlap`.
  */
+const measureOverlap = (
+  series: readonly Series[],
+  increments: readonly Increment[],
+  { earlierValue, carriedOverlap }: { readonly earlierValue: number | undefined; readonly carriedOverlap: number },
+): Overlap => {
+  const increase = sumIncrements(increments);
+  const latestValue = sumLatestValues(series);
+  const startValue = latestValue - increase;
+  const overlap = earlierValue === undefined ? carriedOverlap : earlierValue - startValue;
+  const remaining = Math.max(0, overlap - increase);
+  return { fractions: listRemainingFractions(increments, overlap), remaining, countedValue: latestValue + remaining };
+};
+
+/**
+ * Measures each pod's overlaps, and carries their remainders to the next poll as the values of cursors. A pod's series
+ * are summed, because a direct scrape and Prometheus label them differently.
+ */
+const measureOverlapsByPod = (metric: MetricState, sample: CounterSample, poll: PollIncrements) => {
+  const series = groupCountersByPod(groupSeriesByRole(sample));
+  const increments = groupCountersByPod(poll.increments);
+  const cursors = { ...poll.cursors };
+  const measure = (pod: string | null, role: CounterRole): Overlap => {
+    const key = `overlap|${role}|${toPodKey(sample.version, pod)}`;
+    const overlap = measureOverlap(series[role].get(pod) ?? [], increments[role].get(pod) ?? [], {
+      earlierValue: findEarlierJobCounters(metric, sample.version, pod)?.[role],
+      carriedOverlap: cursors[key]?.[1] ?? 0,
+    });
+    if (overlap.remaining > 0) cursors[key] = [0, overlap.remaining];
+    else delete cursors[key];
+    return overlap;
+  };
+  const overlaps = new Map<string | null, Record<CounterRole, Overlap>>();
+  for (const pod of series.requests.keys())
+    overlaps.set(pod, { requests: measure(pod, 'requests'), failures: measure(pod, 'failures') });
+  return { overlaps, cursors };
+};
+
+/** Returns for the next job the values up to which each pod has been counted, if they are ahead of Prometheus. */
+const updateDirectScrapeSums = (metric: MetricState, sample: CounterSample, overlaps: OverlapsByPod) => {
+  const sums = new Map(Object.entries(metric.directScrapeSums ?? {}));
+  for (const [pod, { requests, failures }] of overlaps) {
+    const key = toPodKey(sample.version, pod);
+    // Deleting the pod first moves it to the end, so that the pods that were read last are saved.
+    sums.delete(key);
+    const isAhead = sample.hasDirectScrape || requests.remaining > 0 || failures.remaining > 0;
+    if (isAhead) sums.set(key, { requests: requests.countedValue, failures: failures.countedValue });
+  }
+  return Object.fromEntries([...sums].slice(-MAX_SAVED_PODS));
+};
+
+const removeOverlap = (increments: readonly Increment[], overlaps: OverlapsByPod, role: CounterRole) =>
+  increments.map((increment) => {
+    const fraction = overlaps.get(increment.pod)?.[role].fractions.get(increment.to);
+    return fraction === undefined ? increment : { ...increment, amount: fraction * increment.amount };
+  });
+
+/** Returns a poll's increments without the requests that an earlier job has counted, and the state for later polls. */
 export const withoutRequestsCountedAhead = (
   metric: MetricState,
   sample: CounterSample,
   poll: PollIncrements,
 ): PollIncrements & Pick<MetricState, 'directScrapeSums'> => {
-  if (metric.directScrapeSums === undefined && sample.hasDirectScrape !== true) return poll;
-  const groups = groupSeriesByRole(sample);
-  const seriesByPod = groups.map(({ series }) => Map.groupBy(series, ({ pod }) => pod));
-  const incrementsByPod = poll.increments.map((increments) => Map.groupBy(increments, ({ pod }) => pod));
-  const cursors = { ...poll.cursors };
-  const countedAhead = new Map(Object.entries(metric.directScrapeSums ?? {}));
-  const fractionsByRoleAndPod = new Map<string, ReadonlyMap<Ms, number>>();
-  for (const pod of seriesByPod[0]?.keys() ?? []) {
-    const podKey = toPodKey(sample.version, pod);
-    const earlierCounters = findEarlierJobCounters(metric, sample.version, pod);
-    const counters = { requests: 0, failures: 0 };
-    let isAhead = sample.hasDirectScrape === true;
-    for (const [index, { role }] of groups.entries()) {
-      if (role !== 'requests' && role !== 'failures') continue;
-      const increments = incrementsByPod[index]?.get(pod) ?? [];
-      const [latest, added] = [sumLatestValues(seriesByPod[index]?.get(pod) ?? []), sumIncrements(increments)];
-      const key = `overlap|${role}|${podKey}`;
-      const overlap = earlierCounters === null ? (cursors[key]?.[1] ?? 0) : earlierCounters[role] - (latest - added);
-      fractionsByRoleAndPod.set(`${role}|${pod}`, listRemainingFractions(increments, overlap));
-      counters[role] = latest + Math.max(0, overlap - added);
-      isAhead ||= overlap > added;
-      if (overlap > added) cursors[key] = [0, overlap - added];
-      else delete cursors[key];
-    }
-    countedAhead.delete(podKey);
-    if (isAhead) countedAhead.set(podKey, counters);
-  }
-  const increments = poll.increments.map((groupIncrements, index) => {
+  const wasEverScrapedDirectly = sample.hasDirectScrape || metric.directScrapeSums !== undefined;
+  if (!wasEverScrapedDirectly) return poll;
+  const { overlaps, cursors } = measureOverlapsByPod(metric, sample, poll);
+  const increments = {
+    requests: removeOverlap(poll.increments.requests, overlaps, 'requests'),
+    failures: removeOverlap(poll.increments.failures, overlaps, 'failures'),
     // A histogram's buckets and sums lose the same fraction as its requests.
-    const role = groups[index]?.role === 'failures' ? 'failures' : 'requests';
-    return groupIncrements.map((increment) => {
-      const fraction = fractionsByRoleAndPod.get(`${role}|${increment.pod}`)?.get(increment.to);
-      return fraction === undefined ? increment : { ...increment, amount: fraction * increment.amount };
-    });
-  });
-  return { increments, cursors, directScrapeSums: Object.fromEntries([...countedAhead].slice(-MAX_SAVED_PODS)) };
+    buckets: removeOverlap(poll.increments.buckets, overlaps, 'requests'),
+    sums: removeOverlap(poll.increments.sums, overlaps, 'requests'),
+  };
+  return { increments, cursors, directScrapeSums: updateDirectScrapeSums(metric, sample, overlaps) };
 };

@@ -2,16 +2,18 @@ import type { RequestCounts, UserCounts } from '../../../base/model/evidence.ts'
 import type { MetricState, SuspectedCounterReset } from '../../../base/model/metric.ts';
 import type { VersionStatus } from '../../../base/model/observation.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
-import type { Sample, Series } from '../../../base/model/sample.ts';
+import type { Series } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { maxBy, sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { addRequestCounts } from '../comparison/evidence.ts';
-import { groupByPod } from '../service/history.ts';
-import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
-import { withoutRequestsCountedAhead, withZeroStartOfSeriesCountedAhead } from './counted-ahead.ts';
+import { addRequestCounts } from '../statistics/evidence.ts';
+import { MAX_SCRAPE_GAP_INTERVALS, MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
+import {
+  type PollIncrements,
+  withoutRequestsCountedAhead,
+  withZeroStartOfSeriesCountedAhead,
+} from './counted-ahead.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';
-import type { Increment } from './increments.ts';
 import {
   type CounterDecrease,
   type CounterDecreasesByPod,
@@ -22,23 +24,30 @@ import {
   extractCounterIncrements,
   findCounterDrops,
   getPodFirstSeenTime,
+  type Increment,
+  listSeenPods,
   resumeRestartedCounters,
-  sumIncrements,
 } from './increments.ts';
-import type { NewSeriesOptions } from './new-series.ts';
-import { getLastPointTime } from './new-series.ts';
+import { groupByPod } from './intervals.ts';
+import { getLastPointTime, listRequestSeries, type NewSeriesOptions } from './new-series.ts';
 import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
-import { type CounterSample, groupSeriesByRole, mergeIncrementsByScrape, type SeriesGroup } from './scrape-counts.ts';
+import {
+  type CounterSample,
+  groupSeriesByRole,
+  type ListsByRole,
+  mergeIncrementsByScrape,
+  SERIES_ROLES,
+  type SeriesRole,
+} from './scrape-counts.ts';
 import type { StableUpdateWindow } from './stable-update.ts';
 
 /** One version's counts from a single poll. */
-export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
+export interface PollCounts {
   readonly cursors: Cursors;
+  readonly directScrapeSums: MetricState['directScrapeSums'];
   readonly suspectedResets: readonly SuspectedCounterReset[];
   readonly restartFingerprints: MetricState['restartFingerprints'];
-  /**
-   * The counts of each new scrape interval, oldest first. `analysedReadings` is the subset that qualifies for analysis.
-   */
+  /** The counts of each new scrape interval, oldest first. `analysedReadings` are those that qualify for analysis. */
   readonly readings: readonly ScrapeReading[];
   readonly analysedReadings: readonly ScrapeReading[];
   readonly listedRoutes: readonly string[];
@@ -48,16 +57,14 @@ export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
    */
   readonly stepCounts: UserCounts;
   readonly totals: UserCounts;
-  /** The requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
+  /** The requests that were subtracted as scrapes or probes, without proof that the app counts those. */
   readonly assumedScrapes: number;
   readonly scrapedPodCount: number;
   /** The time up to which every current pod has been scraped. Null if there are no pods. */
   readonly scrapedUntil: Ms | null;
-  /** Whether requests are missing because a request counter decreased. */
   readonly counterGap: CountingGap;
   /** True if a new series began with requests, which `readings` then lack. */
   readonly hasUnreadFirstValues?: boolean;
-
   /** The pods whose counters decreased although they did not restart. */
   readonly podsWithCounterDrop: readonly string[];
 }
@@ -66,15 +73,9 @@ export interface CountingOptions extends NewSeriesOptions {
   readonly version: VersionRole;
   /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
   readonly latencyBounds: readonly (number | null)[];
-  /**
-   * The time from which the step's requests are counted. A series that was not read before is also counted from this
-   * time.
-   */
+  /** The time from which the step's requests are counted, and so is a series that was not read before. */
   readonly countFrom: Ms;
-  /**
-   * The time from which requests count towards the current step, if that is later than `countFrom`. This applies to
-   * a metrics provider that reports in time buckets, and after a period without a job.
-   */
+  /** A later start for `stepCounts`, for a provider that reports in time buckets or after a period without a job. */
   readonly stepSince?: Ms;
   readonly scrapeMs: Ms;
   readonly ignoreFirstMs: Ms;
@@ -82,12 +83,8 @@ export interface CountingOptions extends NewSeriesOptions {
   readonly newPodsSince?: Ms | undefined;
   /** Only scrapes after this time are analysed. Defaults to `countFrom`. */
   readonly analysedSince?: Ms;
-  /**
-   * The preset's settings for the checks beyond the error rate, such as its route and status labels. Unset if the
-   * metric does not come from a preset.
-   */
+  /** How to read the series, such as their route and status labels. Unset if nothing is known about them. */
   readonly signals?: Signals | undefined;
-  /** The requests that the action's own smoke tests sent. */
   readonly smokeRequests?: SmokeTestRequests | undefined;
   readonly mayHaveHadTraffic?: (reading: ScrapeReading) => boolean;
   readonly stableUpdate?: StableUpdateWindow | null;
@@ -104,103 +101,101 @@ export interface CountingOptions extends NewSeriesOptions {
 
 /**
  * Turns one version's raw counter samples into request and failure counts for each scrape interval. Each request is
- * counted once, and only if it belongs to this rollout. See docs/concepts/canary-analysis.md.
+ * counted once, and only if it belongs to this rollout. The result also holds the state for the next poll, and says
+ * whether requests are missing. See docs/concepts/canary-analysis.md.
  */
 export const countVersionRequests = (
   metric: MetricState,
   providerSample: CounterSample,
   options: CountingOptions,
 ): PollCounts => {
-  const { version, countFrom, stepSince = countFrom, analysedSince = countFrom, latencyBounds, signals } = options;
+  const { version, countFrom, stepSince = countFrom, analysedSince = countFrom } = options;
+  // An earlier job's direct scrapes may have counted further than Prometheus had. Those requests are "counted ahead".
   const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, countFrom);
-  const groups = groupSeriesByRole(sample);
-  const decreasesByPod = classifyCounterDecreases(metric, groups, options);
-  let extractedUntil = metric.cursors;
-  const extracted = groups.map(({ role, series }) => {
-    const own = { ...options, keyPrefix: `${role}|${version}`, podKeyPrefix: `pod|${version}`, decreasesByPod };
-    const result = extractCounterIncrements(resumeRestartedCounters(extractedUntil, series, own), series, own);
-    extractedUntil = result.cursors;
-    return result;
-  });
-  const poll = { increments: extracted.map((group) => group.increments), cursors: extractedUntil };
-  const { increments, ...progress } = withoutRequestsCountedAhead(metric, sample, poll);
-  const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
-  const converted = mergeIncrementsByScrape(sample, increments, { latencyBounds, signals, listedRoutes });
-  const { generatedRequests, kind } = sample;
-  const series = groups[0]?.series ?? [];
-  const load = {
-    version,
-    signals,
-    generatedRequests: generatedRequests ?? [],
-    series,
-    isHistogram: kind === 'buckets',
-  };
-  const users = withoutGeneratedLoad(withRawRequests(converted.readings, increments[0] ?? []), progress.cursors, load);
-  const { readings, cursors, assumedScrapes } = withoutProbeRequests(users.readings, users.cursors, options);
-  const scrapes = listLatestScrapeTimes(series, options.scrapeMs);
-  // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
-  // left out if they may come from the `load` input's generated requests.
-  const [started = 0, failed = 0] = extracted.map((group) => group.sumOfFirstValues);
-  let totals = sumUserCounts(readings);
-  if (signals === undefined && generatedRequests === undefined)
-    totals = addRequestCounts(totals, { requests: started, failures: kind === 'counters' ? failed : 0 });
+  const series = groupSeriesByRole(sample);
+  const decreasesByPod = classifyCounterDecreases(metric, series, options);
+  const { firstValues, ...extracted } = extractIncrementsByRole(metric.cursors, series, decreasesByPod, options);
+  const newIncrements = withoutRequestsCountedAhead(metric, sample, extracted);
+  const { readings, cursors, assumedScrapes, listedRoutes } = buildUserReadings(metric, sample, newIncrements, options);
+
+  const userCounts = sumUserCounts(readings);
+  const totals = areFirstValuesUsers(sample, options) ? addRequestCounts(userCounts, firstValues) : userCounts;
+  const scrapeTimes = listLatestScrapeTimes(series.requests, options.scrapeMs);
+  const gapOptions = { keyPrefix: `requests|${version}`, decreasesByPod };
   return {
-    ...progress,
     cursors,
-    suspectedResets: trackUnexplainedCounterDrops(metric, decreasesByPod, options),
+    directScrapeSums: newIncrements.directScrapeSums,
+    suspectedResets: trackPendingDecreases(metric.suspectedResets, decreasesByPod, options),
     restartFingerprints: recordContainerInstanceAfterReset(metric, decreasesByPod, options),
     readings,
     analysedReadings: readings.filter((each) => each.to > analysedSince && shouldAnalyseScrape(each, cursors, options)),
-    listedRoutes: converted.routes,
+    listedRoutes,
     stepCounts: sumUserCounts(readings.filter(({ to }) => to > stepSince)),
     totals,
     assumedScrapes,
-    scrapedPodCount: scrapes.length,
-    scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
-    hasUnreadFirstValues: started > 0,
-    counterGap: detectCountingGap(metric.cursors, cursors, series, {
-      keyPrefix: `requests|${version}`,
-      decreasesByPod,
-    }),
-    podsWithCounterDrop: listPodsWithDecrease(decreasesByPod, 'drop'),
+    scrapedPodCount: scrapeTimes.length,
+    scrapedUntil: scrapeTimes.length === 0 ? null : Math.min(...scrapeTimes),
+    hasUnreadFirstValues: firstValues.requests > 0,
+    counterGap: detectCountingGap(metric.cursors, cursors, series.requests, gapOptions),
+    podsWithCounterDrop: listPodsWithDecrease(decreasesByPod, 'unexplained'),
   };
 };
 
-const withRawRequests = (
-  readings: readonly ScrapeReading[],
-  increments: readonly Increment[],
-): readonly ScrapeReading[] => {
-  const toKey = ({ pod, to }: Pick<ScrapeReading, 'pod' | 'to'>): string => `${to} ${pod}`;
-  const incrementsByScrape = Map.groupBy(increments, toKey);
-  return readings.map((reading) => ({
-    ...reading,
-    rawRequests: sumIncrements(incrementsByScrape.get(toKey(reading)) ?? []),
-  }));
+/** Merges the increments into one reading for each target and scrape, without generated load and probes. */
+const buildUserReadings = (
+  metric: MetricState,
+  sample: CounterSample,
+  { increments, cursors }: PollIncrements,
+  options: CountingOptions,
+): Pick<PollCounts, 'readings' | 'cursors' | 'assumedScrapes' | 'listedRoutes'> => {
+  const { version, latencyBounds, signals } = options;
+  const { generatedRequests = [] } = sample;
+  const isHistogram = sample.kind === 'buckets';
+  // Only a limited number of routes are counted by name. The list begins with stable's busiest, and grows in each poll.
+  const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
+  const merged = mergeIncrementsByScrape(increments, { isHistogram, latencyBounds, signals, listedRoutes });
+  const [series, failureSeries] = [listRequestSeries(sample), sample.kind === 'counters' ? sample.failures : []];
+  const loadOptions = { version, signals, isHistogram, generatedRequests, series, failureSeries };
+  const withoutLoad = withoutGeneratedLoad(merged.readings, cursors, loadOptions);
+  return { ...withoutProbeRequests(withoutLoad.readings, withoutLoad.cursors, options), listedRoutes: merged.routes };
+};
+
+/**
+ * True if the requests that new series began with, and that no reading holds, belong to the totals. A preset's readings
+ * lack them only if they may be test traffic. With `load`, they may be generated requests.
+ */
+const areFirstValuesUsers = ({ generatedRequests }: CounterSample, { signals }: CountingOptions): boolean =>
+  signals === undefined && generatedRequests === undefined;
+
+/** Extracts a version's increments. `firstValues` sums what new series began with, if the increments lack it. */
+const extractIncrementsByRole = (
+  before: Cursors,
+  series: ListsByRole<Series>,
+  decreasesByPod: CounterDecreasesByPod,
+  options: CountingOptions,
+): PollIncrements & { readonly firstValues: RequestCounts } => {
+  const { version } = options;
+  const increments: Record<SeriesRole, readonly Increment[]> = { requests: [], failures: [], buckets: [], sums: [] };
+  const firstValues = { requests: 0, failures: 0 };
+  let cursors = before;
+  for (const role of SERIES_ROLES) {
+    if (series[role].length === 0) continue;
+    const roleOptions = { ...options, keyPrefix: `${role}|${version}`, podKeyPrefix: `pod|${version}`, decreasesByPod };
+    cursors = resumeRestartedCounters(cursors, series[role], roleOptions);
+    const extracted = extractCounterIncrements(cursors, series[role], roleOptions);
+    cursors = extracted.cursors;
+    increments[role] = extracted.increments;
+    if (role === 'requests' || role === 'failures') firstValues[role] = extracted.sumOfFirstValues;
+  }
+  return { increments, cursors, firstValues };
 };
 
 const listPodsWithDecrease = (decreases: CounterDecreasesByPod, kind: CounterDecrease): readonly string[] =>
   [...decreases].flatMap(([pod, decrease]) => (decrease === kind ? [pod] : []));
 
 /**
- * Forgets the last processed point of each deleted series, unless it is newer than the deletion. `ends` maps series ids
- * to end times.
- */
-export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
-  if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
-  const remaining = { ...cursors };
-  for (const { role, series } of groupSeriesByRole(sample)) {
-    for (const { id } of series) {
-      const key = `${role}|${sample.version}|${id}`;
-      const end = ends.get(role === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
-      if (end !== undefined && (remaining[key]?.[0] ?? end) <= end) delete remaining[key];
-    }
-  }
-  return remaining;
-};
-
-/**
  * Sums the requests and failures of several scrape intervals. For a latency metric, `stream` is the index of the
- * histogram bound.
+ * histogram bound. A reading without a failure count for that stream adds no requests either.
  */
 export const sumScrapedCounts = (
   readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
@@ -210,41 +205,51 @@ export const sumScrapedCounts = (
   failures: sumBy(readings, ({ failures }) => failures[stream] ?? 0),
 });
 
+/** Sums the readings like `sumScrapedCounts`, and separately the requests that were subtracted as assumed probes. */
 export const sumUserCounts = (readings: readonly ScrapeReading[], stream = 0): UserCounts => {
   const counts = sumScrapedCounts(readings, stream);
   const probes = readings.flatMap(({ assumedProbes }) => assumedProbes ?? []);
   return probes.length === 0 ? counts : { ...counts, assumedProbes: sumScrapedCounts(probes, stream) };
 };
 
+/**
+ * Finds the pods whose counters have decreased since the last poll, and the cause for each. Series without a pod are
+ * listed under ''. Latency sums are left out, because the tests add up and compare numbers of requests.
+ */
 const classifyCounterDecreases = (
   metric: MetricState,
-  groups: readonly SeriesGroup[],
+  series: ListsByRole<Series>,
   options: CountingOptions,
 ): CounterDecreasesByPod => {
   const { version, countFrom, mayRouterResetCounters, scrapeMs } = options;
-  const counters = groups.filter(({ role }) => role !== 'sums');
-  const drops = counters.flatMap(({ role, series }) =>
-    findCounterDrops(metric.cursors, series, { keyPrefix: `${role}|${version}`, countFrom }),
+  const counterRoles = SERIES_ROLES.filter((role) => role !== 'sums');
+  const drops = counterRoles.flatMap((role) =>
+    findCounterDrops(metric.cursors, series[role], { keyPrefix: `${role}|${version}`, countFrom }),
   );
   const decreases = new Map<string, CounterDecrease>();
-  for (const [pod, own] of Map.groupBy(drops, (drop) => drop.pod)) {
-    const series = counters.flatMap((group) => group.series.filter((each) => (each.pod ?? '') === pod));
-    const isReset = mayRouterResetCounters && isResetByRouter(series, own, scrapeMs);
-    decreases.set(pod, isReset ? 'reset' : classifyPodDecrease(metric, pod, own, options));
+  for (const [pod, podDrops] of Map.groupBy(drops, (drop) => drop.pod)) {
+    const podSeries = counterRoles.flatMap((role) => series[role].filter((each) => (each.pod ?? '') === pod));
+    if (mayRouterResetCounters && isResetByRouter(podSeries, podDrops, scrapeMs)) decreases.set(pod, 'reset-to-zero');
+    else decreases.set(pod, explainDecreaseByPodStatus(metric, pod, podDrops, options));
   }
   return decreases;
 };
 
 /**
- * A router deletes all counters of a version together, and each returns with its next request. So either the counter
- * that dropped has missed a scrape, or it has dropped far and no larger one is left. Prometheus replicas that disagree cause neither.
+ * True if one target's drops look as if the router had deleted the version's counters. It deletes all of them together,
+ * and each returns with its next request. So either a counter that dropped has missed a scrape, or the drop is large
+ * and includes the largest counter. Prometheus replicas that disagree can halve only a small one, such as that of 5xx.
  */
 const isResetByRouter = (series: readonly Series[], drops: readonly CounterDrop[], scrapeMs: Ms): boolean => {
-  if (drops.some(({ gapMs }) => gapMs > 1.5 * scrapeMs)) return true;
-  const [largestDropped, lastScrapeAt] = [maxBy(drops, ({ valueBefore }) => valueBefore), getLastPointTime(series)];
-  const isGone = ([at, value]: readonly [Ms, number]): boolean =>
-    value <= largestDropped || lastScrapeAt - at > scrapeMs / 2;
-  return hasDroppedByHalf(drops) && series.flatMap(({ points }) => points.slice(-1)).every(isGone);
+  const hasMissedScrape = drops.some(({ gapMs }) => gapMs > MAX_SCRAPE_GAP_INTERVALS * scrapeMs);
+  if (hasMissedScrape) return true;
+  const largestDropped = maxBy(drops, ({ valueBefore }) => valueBefore);
+  const lastScrapeAt = getLastPointTime(series);
+  const lastPoints = series.flatMap(({ points }) => points.slice(-1));
+  // A deleted series that has not returned still ends with its old value, so only the newest scrape is compared. Points
+  // within half an interval belong to one scrape.
+  const currentPoints = lastPoints.filter(([at]) => lastScrapeAt - at <= scrapeMs / 2);
+  return hasDroppedByHalf(drops) && currentPoints.every(([, value]) => value <= largestDropped);
 };
 
 /**
@@ -258,106 +263,118 @@ const listLatestScrapeTimes = (series: readonly Series[], scrapeMs: Ms): readonl
   return times.filter((at) => at >= oldest);
 };
 
-/** A scrape is not analysed during `ignore-first`, nor if it may include requests to stable's old version. */
-const shouldAnalyseScrape = ({ pod, from, to }: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean => {
+/** False for a scrape that ends within `ignore-first` of its pod's first one, or may mix stable's two versions. */
+const shouldAnalyseScrape = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean => {
   const { version, ignoreFirstMs, stableUpdate } = options;
-  const firstSeenAt = getPodFirstSeenTime(cursors, `pod|${version}`, pod) ?? 0;
-  if (ignoreFirstMs > 0 && to <= firstSeenAt + ignoreFirstMs) return false;
-  return stableUpdate == null || from >= stableUpdate.to || (pod !== null && firstSeenAt > stableUpdate.from);
+  // A pod whose first scrape is unknown counts as old.
+  const firstSeenAt = getPodFirstSeenTime(cursors, version, reading.pod) ?? 0;
+  if (ignoreFirstMs > 0 && reading.to <= firstSeenAt + ignoreFirstMs) return false;
+  return stableUpdate == null || hasOnlyNewVersion(reading, firstSeenAt, stableUpdate);
 };
 
+/** True for a scrape after stable's update, or of a pod that appeared in it. A series without a pod may mix pods. */
+const hasOnlyNewVersion = ({ pod, from }: ScrapeReading, firstSeenAt: Ms, update: StableUpdateWindow): boolean =>
+  from >= update.to || (pod !== null && firstSeenAt > update.from);
+
 /**
- * Counts the canary pods that were scraped more than once. The number of ready pods would be too high, because a new
- * pod is ready before its metrics can show a failure.
+ * Counts the canary pods that were first seen before the canary's newest scrape, and so have probably been scraped
+ * twice. The number of ready pods would be too high, because a new pod is ready before its metrics can show a failure.
  */
 export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
-  const listCursorTimes = (scope: string): readonly Ms[] =>
-    Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(`${scope}|canary|`) ? [at] : []));
-  const newest = listCursorTimes('requests').reduce((latest, at) => Math.max(latest, at), 0);
-  return listCursorTimes('pod').filter((since) => since < newest).length;
+  const requestCursors = Object.entries(cursors).filter(([key]) => key.startsWith('requests|canary|'));
+  const lastScrapeAt = maxBy(requestCursors, ([, [at]]) => at);
+  return listSeenPods(cursors, 'canary').filter(({ firstSeenAt }) => firstSeenAt < lastScrapeAt).length;
 };
 
 /**
- * A restarted counter is assumed to drop below half of its previous value. A smaller drop indicates a lagging metrics
- * provider.
+ * True if the counters together fell below half of their previous values, as restarted counters are assumed to. A
+ * smaller drop indicates a lagging metrics provider.
  */
 const hasDroppedByHalf = (drops: readonly CounterDrop[]): boolean =>
   2 * sumBy(drops, ({ valueAfter }) => valueAfter) < sumBy(drops, ({ valueBefore }) => valueBefore);
 
 /**
- * Classifies why a pod's counter decreased. A restart can only be confirmed by a pod status that was read after the
- * decrease.
+ * Returns why a pod's counters decreased. The cause is `pending` until the pod's status has been read after the
+ * decrease was first noticed, because only such a status can confirm a restart. A new container with far lower counters
+ * is a `reset-to-zero`. Otherwise, counters that stay low show a `process-restart` inside the container. Any other
+ * decrease is `unexplained`.
  */
-const classifyPodDecrease = (
-  metric: MetricState,
+const explainDecreaseByPodStatus = (
+  { suspectedResets, restartFingerprints }: MetricState,
   pod: string,
-  drops: CounterDrop[],
-  options: CountingOptions,
+  drops: readonly CounterDrop[],
+  { version, podStatus, podStatusAt }: CountingOptions,
 ): CounterDecrease => {
-  const { version, podStatus, podStatusAt } = options;
-  const doubt = metric.suspectedResets.find((candidate) => candidate.pod === pod && candidate.version === version);
-  if (doubt === undefined || podStatus?.restartFingerprints == null || podStatusAt <= doubt.since) return 'wait';
-  const [life, countedLife] = [
-    findContainerLife(podStatus, pod),
-    metric.restartFingerprints[buildVersionPodKey(version, pod)],
-  ];
-  if (hasDroppedByHalf(drops) && life !== undefined && countedLife !== undefined && life !== countedLife)
-    return 'reset';
-  return drops.some(({ hasSustainedDrop }) => hasSustainedDrop) ? 'restart' : 'drop';
+  const noticedAt = findNoticeTime(suspectedResets, version, pod);
+  const werePodsRead = podStatus?.restartFingerprints != null;
+  const isFirstNoticed = noticedAt === undefined;
+  if (isFirstNoticed || !werePodsRead || podStatusAt <= noticedAt) return 'pending';
+  const current = findContainerInstance(podStatus, pod);
+  const recorded = restartFingerprints[buildVersionPodKey(version, pod)];
+  const hasContainerRestarted = current !== undefined && recorded !== undefined && current !== recorded;
+  if (hasContainerRestarted && hasDroppedByHalf(drops)) return 'reset-to-zero';
+  return drops.some(({ hasSustainedDrop }) => hasSustainedDrop) ? 'process-restart' : 'unexplained';
 };
 
-const findContainerLife = (status: VersionStatus | null, pod: string): string | undefined =>
+const findNoticeTime = (resets: readonly SuspectedCounterReset[], version: VersionRole, pod: string): Ms | undefined =>
+  resets.find((reset) => reset.version === version && reset.pod === pod)?.since;
+
+/** Returns the pod's fingerprint, which changes whenever one of its containers restarts. */
+const findContainerInstance = (status: VersionStatus | null, pod: string): string | undefined =>
   Object.hasOwn(status?.restartFingerprints ?? {}, pod) ? status?.restartFingerprints?.[pod] : undefined;
 
 const buildVersionPodKey = (version: VersionRole, pod: string): string => `${version}|${pod}`;
 
-const trackUnexplainedCounterDrops = (
-  metric: MetricState,
+/** Lists both versions' decreases that wait for a newer pod status, with the time at which each was first noticed. */
+const trackPendingDecreases = (
+  before: readonly SuspectedCounterReset[],
   decreases: CounterDecreasesByPod,
   { version, now }: CountingOptions,
 ): readonly SuspectedCounterReset[] => {
-  const others = metric.suspectedResets.filter((reset) => reset.version !== version);
-  const own = listPodsWithDecrease(decreases, 'wait').map((pod) => {
-    const since = metric.suspectedResets.find((reset) => reset.version === version && reset.pod === pod)?.since;
-    return { version, pod, since: since ?? now };
-  });
-  return [...others, ...own];
+  const pending = before.filter((reset) => reset.version !== version);
+  for (const pod of listPodsWithDecrease(decreases, 'pending'))
+    pending.push({ version, pod, since: findNoticeTime(before, version, pod) ?? now });
+  return pending;
 };
 
 /**
- * After a counter reset, records which container instance the pod's counters now come from. The same is done after an
- * unexplained decrease, if no instance was recorded for the pod yet.
+ * Returns the container instance that each pod's counters come from. A reset replaces the pod's entry, so that the same
+ * restart cannot explain a later decrease. An unexplained decrease only fills a missing entry, so that a later restart
+ * can be detected.
  */
 const recordContainerInstanceAfterReset = (
   metric: MetricState,
   decreases: CounterDecreasesByPod,
   { version, podStatus }: CountingOptions,
 ): MetricState['restartFingerprints'] => {
-  const lives = { ...metric.restartFingerprints };
+  const instances = { ...metric.restartFingerprints };
   for (const [pod, decrease] of decreases) {
-    const [key, life] = [buildVersionPodKey(version, pod), findContainerLife(podStatus, pod)];
-    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && lives[key] === undefined);
-    if (shouldRecord && life !== undefined) lives[key] = life;
+    const instance = findContainerInstance(podStatus, pod);
+    if (instance === undefined) continue;
+    const key = buildVersionPodKey(version, pod);
+    if (decrease === 'reset-to-zero') instances[key] = instance;
+    if (decrease === 'unexplained') instances[key] ??= instance;
   }
-  return lives;
+  return instances;
 };
 
 /**
  * Records which container instance each pod's counters belong to, so that a later restart can be detected. Until a
  * pod's counters are first read, each poll overwrites its entry with the newest instance. After that, this function
- * leaves the entry alone.
+ * leaves the entry alone. `restartFingerprints` is null if this poll did not read the pods.
  */
 export const recordContainers = (
   metric: MetricState,
   version: VersionRole,
   restartFingerprints: VersionStatus['restartFingerprints'],
 ): MetricState => {
-  if (restartFingerprints === null || metric.streams.length === 0) return metric;
-  const lives = { ...metric.restartFingerprints };
-  for (const [pod, life] of Object.entries(restartFingerprints)) {
+  const countsRequests = metric.streams.length > 0;
+  if (restartFingerprints === null || !countsRequests) return metric;
+  const instances = { ...metric.restartFingerprints };
+  for (const [pod, instance] of Object.entries(restartFingerprints)) {
     const key = buildVersionPodKey(version, pod);
-    if (lives[key] === undefined || getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) === null)
-      lives[key] = life;
+    const wereCountersRead = getPodFirstSeenTime(metric.cursors, version, pod) !== null;
+    if (instances[key] === undefined || !wereCountersRead) instances[key] = instance;
   }
-  return { ...metric, restartFingerprints: lives };
+  return { ...metric, restartFingerprints: instances };
 };

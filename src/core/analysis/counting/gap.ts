@@ -8,22 +8,36 @@ import { getStageProperties } from '../../../base/model/stages.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { listRequestSeries } from './new-series.ts';
 
-/** Marks the time since a saved metric's last sample as uncounted, unless the canary had no users in it. */
-export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
-  const { traffic, stage, record, promotion } = saved;
-  const { savedAt } = saved.effects;
-  const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metricsMode !== 'off';
-  if (metric.streams.length === 0 || !(mayBeDraining || doesCanaryServeUsers(saved, traffic.desired))) return metric;
-  const findGapStart = (version: VersionRole): Ms => {
-    const firstUncountedAt = metric.total[version].requests > 0 ? savedAt : (record.steps.at(-1)?.startedAt ?? savedAt);
-    return metric.uncountedSince?.[version] ?? metric.sampledAt ?? firstUncountedAt;
-  };
-  // Once the promotion has begun, the pods that served stable's requests are gone.
-  const stable = promotion.committedAt === null ? findGapStart('stable') : null;
-  return { ...metric, uncountedSince: { canary: findGapStart('canary'), stable } };
+/** Returns the time up to which the earlier jobs have counted a version's requests. */
+const findGapStart = ({ record, effects }: Rollout, metric: MetricState, version: VersionRole): Ms => {
+  // A gap that the last job could not close continues.
+  const countedUntil = metric.uncountedSince?.[version] ?? metric.sampledAt;
+  if (countedUntil !== null) return countedUntil;
+  // `sampledAt` stays null while the other version has no data, but this version is counted all the same. Its totals
+  // then date from the last save.
+  const wasVersionCounted = metric.total[version].requests > 0;
+  if (wasVersionCounted) return effects.savedAt;
+  // Nothing was counted, so the whole current step is missing. Before the first step, only the last save is known.
+  return record.steps.at(-1)?.startedAt ?? effects.savedAt;
 };
 
-/** Marks a version's gap as counted. It is lost instead if the samples do not reach back to its start. */
+/** Marks the time since a saved metric's last sample as uncounted, unless the canary had no users in it. */
+export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
+  const { traffic, stage, promotion } = saved;
+  const countsRequests = metric.streams.length > 0;
+  // A canary that has had users may still serve some at weight 0, for as long as the stage reads the metrics.
+  const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metricsMode !== 'off';
+  const mayHaveHadUsers = mayBeDraining || doesCanaryServeUsers(saved, traffic.desired);
+  if (!countsRequests || !mayHaveHadUsers) return metric;
+  // Once the promotion has begun, the pods that served stable's requests are gone.
+  const stable = promotion.committedAt === null ? findGapStart(saved, metric, 'stable') : null;
+  return { ...metric, uncountedSince: { canary: findGapStart(saved, metric, 'canary'), stable } };
+};
+
+/**
+ * Ends a version's gap, after a poll has counted it. If no sample reaches back to the gap's start, the metric is marked
+ * as lacking those requests. With `no-users`, the version had none to count.
+ */
 export const closeUncountedGap = (
   metric: MetricState,
   version: VersionRole,
@@ -32,13 +46,15 @@ export const closeUncountedGap = (
   const { uncountedSince } = metric;
   const since = uncountedSince?.[version] ?? null;
   if (uncountedSince === undefined || since === null) return metric;
-  const isCovered =
-    samples === 'no-users' ||
-    samples.flatMap(listRequestSeries).some(({ points }) => (points[0]?.[0] ?? Infinity) <= since);
   const closed = { ...metric, uncountedSince: { ...uncountedSince, [version]: null } };
-  return isCovered ? closed : { ...closed, lacksHistoryBetweenJobs: true };
+  if (samples === 'no-users') return closed;
+  const reachesBack = samples.flatMap(listRequestSeries).some(({ points }) => (points[0]?.[0] ?? Infinity) <= since);
+  return reachesBack ? closed : { ...closed, lacksHistoryBetweenJobs: true };
 };
 
-/** True if the canary's totals lack requests that it served while no job ran the rollout. */
+/**
+ * True if the canary's totals may lack requests that it served while no job ran the rollout. Missing history is not
+ * recorded by version, so stable's counts as the canary's too.
+ */
 export const hasUncountedCanaryGap = ({ uncountedSince, lacksHistoryBetweenJobs }: MetricState): boolean =>
   lacksHistoryBetweenJobs === true || uncountedSince?.canary != null;

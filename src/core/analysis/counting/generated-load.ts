@@ -1,23 +1,26 @@
 // Requests that the `load` input generates are not user traffic, so they are subtracted from the counters of the pods
 // that served them.
 
-import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
+import { FAILED_KEY, parseCountKey, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { GeneratedRequest } from '../../../base/model/load.ts';
 import { getRouteCount, listCountedRoutes, type ScrapeReading } from '../../../base/model/readings.ts';
-import type { Series } from '../../../base/model/sample.ts';
+import { parseSeriesLabels, type Series } from '../../../base/model/sample.ts';
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
-import { isHttpStatusOrZero } from '../../../base/promql/statuses.ts';
+import { isHttpStatusOrZero, isStatusLabel } from '../../../base/promql/statuses.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import type { Cursors } from './increments.ts';
 import { getLastPointTime } from './new-series.ts';
+import { createPollMemory, type PollMemory } from './poll-memory.ts';
+import { removeFromRouteCounts } from './scrape-counts.ts';
 
 interface GeneratedLoadOptions {
   readonly version: VersionRole;
   readonly generatedRequests: readonly GeneratedRequest[];
-  /** The raw series of the request counter. */
+  /** The raw series that the `requests` and `failures` selectors match. */
   readonly series: readonly Series[];
+  readonly failureSeries: readonly Series[];
   readonly isHistogram: boolean;
   readonly signals?: Signals | undefined;
 }
@@ -27,42 +30,49 @@ interface GeneratedLoadOptions {
  * its response reaches the runner, and the two clocks differ.
  */
 const CLOCK_SKEW_MS: Ms = 500;
+/** A generated request this close to a scrape may only show in the next one. The margin errs towards subtracting it. */
+const NEAR_SCRAPE_MS: Ms = 2 * CLOCK_SKEW_MS;
 /** This many generated requests are enough to show whether a counter includes them. */
 const MIN_REQUESTS_TO_DETECT_COUNTING = 10;
-const IS_LOAD_COUNTED_KEY = 'load|counted';
+/** A counter includes all generated requests or none, so the limit lies halfway. */
+const MIN_COUNTED_SHARE = 1 / 2;
+const LOAD_COUNTED_KEY = 'load|counted';
+const LOAD_NOT_COUNTED_KEY = 'load|not-counted';
 
 /**
- * Records which generated requests have been subtracted from the counters. The entries share a map with each series'
- * last processed point. They last from poll to poll, but are not saved with the rollout's state.
- */
-type PollMemory = Record<string, Cursors[string]>;
-
-/**
- * Detects whether the metric counts the requests that `load` generates, because a selector or the app may exclude their
- * paths. If they are excluded, a new canary pod's counters stay below the number of requests sent to it.
+ * Records in `memory` whether the metric counts the requests that `load` generates, because a selector or the app may
+ * exclude their paths. The first canary pod that has been sent enough of them decides. It is new, so its counters can
+ * be compared with the number of requests sent to it.
  */
 const detectWhetherLoadIsCounted = (
   memory: PollMemory,
   { version, generatedRequests, series }: GeneratedLoadOptions,
 ): void => {
-  if (version !== 'canary' || memory[IS_LOAD_COUNTED_KEY] !== undefined) return;
-  for (const [pod, own] of Map.groupBy(series, (candidate) => candidate.pod)) {
-    const at = getLastPointTime(own);
-    const lastSent = generatedRequests.findLast((request) => request.pod === pod && request.at <= at - CLOCK_SKEW_MS);
-    const [sent, counted] = [lastSent?.sequenceNumber ?? 0, sumBy(own, ({ points }) => points.at(-1)?.[1] ?? 0)];
-    if (sent >= MIN_REQUESTS_TO_DETECT_COUNTING) memory[IS_LOAD_COUNTED_KEY] ??= [at, Number(counted > sent / 2)];
+  if (version !== 'canary' || memory.has(LOAD_COUNTED_KEY) || memory.has(LOAD_NOT_COUNTED_KEY)) return;
+  for (const [pod, podSeries] of Map.groupBy(series, (each) => each.pod)) {
+    const sentBy = getLastPointTime(podSeries) - CLOCK_SKEW_MS;
+    const lastSent = generatedRequests.findLast((request) => request.pod === pod && request.at <= sentBy);
+    // Each pod's generated requests are numbered from 1.
+    const sent = lastSent?.sequenceNumber ?? 0;
+    if (sent < MIN_REQUESTS_TO_DETECT_COUNTING) continue;
+    const counted = sumBy(podSeries, ({ points }) => points.at(-1)?.[1] ?? 0);
+    memory.remember(counted > MIN_COUNTED_SHARE * sent ? LOAD_COUNTED_KEY : LOAD_NOT_COUNTED_KEY);
+    return;
   }
 };
 
+/** True for a segment of a route template that stands for any value: `{id}`, `:id`, `<id>`, `*` or `#id`. */
+const isParameter = (segment: string): boolean => /^[{:<*#]/.test(segment);
+
 /** Route templates such as `/orders/{id}` and `/orders/:id` match the path `/orders/7`. */
 const matchesRouteTemplate = (route: string, path: string): boolean => {
-  const [routeSegments, pathSegments] = [route.split('/'), path.split('/')];
-  return (
-    routeSegments.length === pathSegments.length &&
-    routeSegments.every((part, index) => part === pathSegments[index] || /^[{:<*#]/.test(part))
-  );
+  const routeSegments = route.split('/');
+  const pathSegments = path.split('/');
+  if (routeSegments.length !== pathSegments.length) return false;
+  return routeSegments.every((segment, index) => segment === pathSegments[index] || isParameter(segment));
 };
 
+/** Lists the routes under which a path may be counted, the busiest first. If none matches, any of them may be. */
 const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly string[] => {
   const countRequests = (route: string): number => getRouteCount(counts, REQUESTS_KEY, route);
   const routes = listCountedRoutes(counts).toSorted((a, b) => countRequests(b) - countRequests(a));
@@ -70,83 +80,135 @@ const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly st
   return matchingRoutes.length > 0 ? matchingRoutes : routes;
 };
 
+interface GeneratedResponse extends Pick<GeneratedRequest, 'path' | 'status'> {
+  readonly isFailure: boolean;
+}
+
+/** A 503 may be counted as `503` or as `5xx`. */
+const listStatusNames = (status: number): readonly string[] => [String(status), `${String(status)[0]}xx`];
+
+const hasStatus = ({ id }: Series, names: readonly string[]): boolean =>
+  [...parseSeriesLabels(id)].some(([label, value]) => isStatusLabel(label) && names.includes(value.toLowerCase()));
+
+/**
+ * True for a 5xx, and for a 3xx or 4xx if the `failures` selector matches all of the pod's series with that status. If
+ * it matches only some, the request may be in another one, and subtracting a failure would hide that of a user.
+ */
+const isCountedAsFailure = ({ pod, status }: GeneratedRequest, options: GeneratedLoadOptions): boolean => {
+  if (status >= 500) return true;
+  if (status < 300) return false;
+  const withStatus = options.series.filter((each) => each.pod === pod && hasStatus(each, listStatusNames(status)));
+  return withStatus.length > 0 && withStatus.every(({ id }) => options.failureSeries.some((each) => each.id === id));
+};
+
+/**
+ * Returns how many of a route's requests had this response, and the status under which they are counted, if any. Counts
+ * without any status only tell failures from successes.
+ */
+const findMatchingRequests = ({ counts }: ScrapeReading, route: string, { status, isFailure }: GeneratedResponse) => {
+  const getCount = (countName: string): number => getRouteCount(counts, countName, route);
+  const countedStatus = listStatusNames(status).find((countName) => getCount(countName) > 0);
+  if (countedStatus !== undefined) return { count: getCount(countedStatus), status: countedStatus };
+  const hasStatuses = Object.keys(counts).some((key) => isHttpStatusOrZero(parseCountKey(key)[0]));
+  if (hasStatuses) return { count: 0, status: null };
+  return { count: isFailure ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY), status: null };
+};
+
+/** Subtracts up to `maxRequests` requests with this response from one route of an error metric. */
 const subtractFromCounters = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string,
-  status: number,
+  response: GeneratedResponse,
 ): ScrapeReading => {
+  const { count, status } = findMatchingRequests(reading, route, response);
+  const requests = Math.max(0, Math.min(maxRequests, count));
+  // The route may have fewer failures than that, because the `failures` selector may leave out a route or a status.
+  const failed = response.isFailure ? Math.min(requests, getRouteCount(reading.counts, FAILED_KEY, route)) : 0;
   const counts = { ...reading.counts };
-  const getCount = (countName: string): number => counts[toCountKey(countName, route)] ?? 0;
-  const hasStatuses = Object.keys(counts).some((key) => isHttpStatusOrZero(parseCountKey(key)[0]));
-  const label = [String(status), `${String(status)[0]}xx`].find((countName) => getCount(countName) > 0);
-  const unlabelled = status >= 500 ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY);
-  const amount = Math.max(0, Math.min(maxRequests, hasStatuses ? getCount(label ?? '') : unlabelled));
-  const failures = status >= 500 ? Math.min(amount, getCount(FAILED_KEY)) : 0;
-  counts[toCountKey(REQUESTS_KEY, route)] = getCount(REQUESTS_KEY) - amount;
-  if (label !== undefined) counts[toCountKey(label, route)] = getCount(label) - amount;
-  if (failures > 0) counts[toCountKey(FAILED_KEY, route)] = getCount(FAILED_KEY) - failures;
+  removeFromRouteCounts(counts, route, { requests, status, failed });
+  const failures = reading.failures.map((total) => total - failed);
+  return { ...reading, requests: reading.requests - requests, failures, counts };
+};
+
+/** Subtracts requests from a histogram. The pod's latency for them is unknown, so each bucket loses the same share. */
+const subtractFromHistogram = (reading: ScrapeReading, maxRequests: number, route: string): ScrapeReading => {
+  const routeRequests = getRouteCount(reading.counts, REQUESTS_KEY, route);
+  const amount = Math.min(maxRequests, routeRequests);
+  if (amount <= 0) return reading;
+  const counts = { ...reading.counts };
+  for (const [key, count] of Object.entries(counts)) {
+    const [, countRoute] = parseCountKey(key);
+    if (countRoute === route) counts[key] = (count * (routeRequests - amount)) / routeRequests;
+  }
   const requests = reading.requests - amount;
-  return { ...reading, requests, failures: reading.failures.map((count) => count - failures), counts };
+  const slowRequests = reading.failures.map((count) => (count * requests) / reading.requests);
+  return { ...reading, requests, failures: slowRequests, counts };
+};
+
+/** Subtracts up to `count` requests from the routes that may have counted them. `notFound` are left over. */
+const subtractFromRoutes = (
+  reading: ScrapeReading,
+  count: number,
+  response: GeneratedResponse,
+  isHistogram: boolean,
+): { readonly rest: ScrapeReading; readonly notFound: number } => {
+  let rest = reading;
+  let notFound = count;
+  for (const route of listRoutesForPath(reading, response.path)) {
+    const requestsBefore = rest.requests;
+    if (isHistogram) rest = subtractFromHistogram(rest, notFound, route);
+    else rest = subtractFromCounters(rest, notFound, route, response);
+    notFound -= requestsBefore - rest.requests;
+  }
+  return { rest, notFound };
 };
 
 /**
- * Subtracts generated requests from a latency histogram. The latency that the pod measured for them is unknown, so
- * every bucket loses the same share.
+ * Subtracts the generated requests that a pod got during one scrape interval. For each path and status, `memory` holds
+ * the time of the last request that was handled, and a backlog of requests that the next scrape may still show.
  */
-const subtractFromHistogram = (reading: ScrapeReading, maxRequests: number, route: string): ScrapeReading => {
-  const routeRequests = reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0;
-  const amount = Math.min(maxRequests, routeRequests);
-  if (amount <= 0) return reading;
-  const counts = Object.entries(reading.counts).map(([key, count]) => [
-    key,
-    parseCountKey(key)[1] === route ? (count * (routeRequests - amount)) / routeRequests : count,
-  ]);
-  const requests = reading.requests - amount;
-  const failures = reading.failures.map((count) => (count * requests) / reading.requests);
-  return { ...reading, requests, failures, counts: Object.fromEntries(counts) };
-};
-
 const subtractGeneratedLoadFromScrape = (
   reading: ScrapeReading,
   memory: PollMemory,
-  { version, generatedRequests, isHistogram, signals }: GeneratedLoadOptions,
+  options: GeneratedLoadOptions,
 ): ScrapeReading => {
-  const dropsProbes = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
+  const { version, generatedRequests, isHistogram, signals } = options;
+  // A reading already lacks the probe routes if a label identifies them.
+  const areProbeRoutesDropped = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
   const podRequests = generatedRequests.filter(
-    ({ pod, path }) => pod === reading.pod && !(dropsProbes && isProbeRoute(path)),
+    ({ pod, path }) => pod === reading.pod && !(areProbeRoutesDropped && isProbeRoute(path)),
   );
   let rest = reading;
-  for (const [kind, sentRequests] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
-    const key = `load|${version}|${reading.pod}|${kind}`;
-    const [subtractedUntil, debt] = memory[key] ?? [0, 0];
-    const newRequests = sentRequests.filter(
-      ({ at }) => at > Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS) && at <= reading.to + CLOCK_SKEW_MS,
-    );
-    const { path = '', status = 0 } = sentRequests[0] ?? {};
-    let toSubtract = debt + newRequests.length;
-    for (const route of listRoutesForPath(rest, path)) {
-      const next = isHistogram
-        ? subtractFromHistogram(rest, toSubtract, route)
-        : subtractFromCounters(rest, toSubtract, route, status);
-      [toSubtract, rest] = [toSubtract - (rest.requests - next.requests), next];
-    }
-    // Requests that were sent close to the scrape time may only appear in the next scrape.
-    const possiblyLateCount = sentRequests.filter(({ at }) => Math.abs(at - reading.to) <= 2 * CLOCK_SKEW_MS).length;
-    memory[key] = [Math.max(subtractedUntil, newRequests.at(-1)?.at ?? 0), Math.min(toSubtract, possiblyLateCount)];
+  for (const [statusAndPath, sent] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
+    const [example] = sent;
+    if (example === undefined) continue;
+    const key = `load|${version}|${reading.pod}|${statusAndPath}`;
+    const subtractedUntil = memory.getTime(key) ?? 0;
+    const since = Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS);
+    const newRequests = sent.filter(({ at }) => at > since && at <= reading.to + CLOCK_SKEW_MS);
+    const backlog = memory.getAmount(key) ?? 0;
+    const response = { ...example, isFailure: isCountedAsFailure(example, options) };
+    const subtracted = subtractFromRoutes(rest, backlog + newRequests.length, response, isHistogram);
+    rest = subtracted.rest;
+    // Only requests near the scrape are carried over. Any other that was not found would later take a user's place.
+    const possiblyLate = sent.filter(({ at }) => Math.abs(at - reading.to) <= NEAR_SCRAPE_MS).length;
+    const nextBacklog = Math.min(subtracted.notFound, possiblyLate);
+    memory.remember(key, { at: newRequests.at(-1)?.at ?? subtractedUntil, amount: nextBacklog });
   }
   return rest;
 };
 
+/** Subtracts the generated requests from each scrape, unless the canary has shown that the metric leaves them out. */
 export const withoutGeneratedLoad = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,
   options: GeneratedLoadOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors } => {
   if (options.generatedRequests.length === 0) return { readings, cursors };
-  const memory: PollMemory = { ...cursors };
+  const memory = createPollMemory(cursors);
   detectWhetherLoadIsCounted(memory, options);
-  const isCounted = memory[IS_LOAD_COUNTED_KEY]?.[1] !== 0;
-  const subtract = (reading: ScrapeReading) => subtractGeneratedLoadFromScrape(reading, memory, options);
-  return { readings: isCounted ? readings.map(subtract) : readings, cursors: memory };
+  if (memory.has(LOAD_NOT_COUNTED_KEY)) return { readings, cursors: memory.cursors };
+  const remaining = readings.map((reading) => subtractGeneratedLoadFromScrape(reading, memory, options));
+  return { readings: remaining, cursors: memory.cursors };
 };

@@ -5,9 +5,9 @@ import type { PlannedMetric } from '../../../base/model/planned-metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { NO_EVIDENCE, ZERO_COUNTS } from '../comparison/evidence.ts';
-import { getMetricCalibration } from '../comparison/verdict.ts';
-import { emptyQueryWindow } from '../thresholds/sliding-window.ts';
+import { NO_EVIDENCE, ZERO_COUNTS } from '../statistics/evidence.ts';
+import { getMetricCalibration } from './calibration.ts';
+import { emptyQueryWindow } from './sliding-window.ts';
 
 export const NO_PENDING_SHARE: PendingShareCounts = { stable: 0, canary: 0, scrapes: 0 };
 const ZERO_COUNTS_BY_VERSION: CountsByVersion = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
@@ -27,10 +27,7 @@ const NEW_STEP_STATE = {
   verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
 } as const;
 
-/**
- * Creates a metric's initial state, with one sequential test for each entry of `bounds`. A null bound counts failed
- * requests, and a threshold metric has no bounds.
- */
+/** Creates a metric's initial state, with one sequential test for each bound that `listAnalysedBounds` returns. */
 export const createMetricState = (name: string, bounds: readonly (number | null)[]): MetricState => ({
   name,
   nextQueryAt: 0,
@@ -57,7 +54,10 @@ export const createSequentialTestState = (latencyBound: number | null): Evidence
   evidence: NO_EVIDENCE,
 });
 
-/** Clears the evidence of one error or latency test. The request totals and the learned burst size are kept. */
+/**
+ * Clears the evidence of one error or latency test, and the bursts of the version that it tested. The request totals
+ * and the dispersion that was learned from the reference are kept.
+ */
 const resetSequentialTestEvidence = ({ latencyBound, total, overdispersion }: EvidenceStream): EvidenceStream => ({
   ...createSequentialTestState(latencyBound),
   total,
@@ -74,10 +74,7 @@ export const listAnalysedBounds = (spec: PlannedMetric, analysis: PlannedAnalysi
   return spec.kind === 'counted' || latencyBounds.length === 0 ? [null] : latencyBounds;
 };
 
-/**
- * Clears the previous step's counts and measurements when the weight changes. The evidence is kept, because it is about
- * the version and not the step.
- */
+/** Clears a step's counts when the weight changes. The evidence is about the version, so it is kept. */
 export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState => ({
   ...metric,
   ...NEW_STEP_STATE,
@@ -85,14 +82,11 @@ export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState
   shareMeasurement: undefined,
   queryWindow: metric.queryWindow && emptyQueryWindow(metric.queryWindow),
   stepHistogram: undefined,
-  // Flagger and Argo Rollouts raise the weight although a measurement fails, which must not renew `failure-limit`.
+  // Flagger and Argo Rollouts raise the weight while a failing metric is `held`. That must not renew `failure-limit`.
   failedInStep: metric.verdict.kind === 'held' ? metric.failedInStep : 0,
 });
 
-/**
- * Empty values for the metric state that is derived from comparing the versions, such as responses by route and latency
- * profiles.
- */
+/** Empty values for the state that is derived from comparing the versions. */
 export const NO_COMPARISON_STATE = {
   recentScrapes: undefined,
   responsesByStep: undefined,
@@ -107,21 +101,19 @@ export const NO_COMPARISON_STATE = {
 /** Clears a metric's evidence, because a version's behaviour before a fix or an update does not apply afterwards. */
 export const withoutEvidence = (metric: MetricState): MetricState => ({
   ...metric,
+  // A threshold metric's failed measurements are its evidence. `failedInStep` is cleared with the step instead.
   failedInRollout: 0,
   streams: metric.streams.map(resetSequentialTestEvidence),
   ...NO_COMPARISON_STATE,
 });
 
-/**
- * Returns the version that the analysis tests. This is the canary until stable is updated. From then on it is stable,
- * and the canary is the known good reference.
- */
+/** Returns the canary until stable is updated. From then on stable is tested, and the canary is the reference. */
 export const getVersionUnderTest = (rollout: Rollout): VersionRole =>
   rollout.phase === 'promoting' && rollout.promotion.committedAt !== null ? 'stable' : 'canary';
 
 /**
- * Missing data can arrive with any scrape, so it is polled again after half a scrape interval, limited to between 0.5s
- * and 2s.
+ * Returns half a scrape interval, limited to between 0.5s and 2s, because missing data can arrive with any scrape.
+ * `minWindowMs` is four scrape intervals.
  */
 const getNoDataRetryMs = ({ plan }: Rollout): Ms => Math.min(2_000, Math.max(500, plan.timings.minWindowMs / 8));
 
@@ -135,7 +127,7 @@ export const markMetricWithoutData = (rollout: Rollout, metric: MetricState, rea
   noDataReason: reason,
 });
 
-/** Describes why a sample cannot be used, or returns null if it can. */
+/** Says why a sample cannot be used, such as "only stale data from the canary", or returns null if it can. */
 export const describeUnusableSample = (sample: Sample | undefined, version: VersionRole): string | null => {
   if (sample === undefined) return `no query result for the ${version}`;
   if (sample.kind === 'error') return sample.message;

@@ -25,7 +25,8 @@ const changeSeriesLists = <AnySample extends Sample>(
   if (sample.kind === 'counters')
     return { ...sample, requests: change(sample.requests), failures: change(sample.failures) };
   if (sample.kind !== 'buckets') return sample;
-  return { ...sample, buckets: change(sample.buckets), ...(sample.sums && { sums: change(sample.sums) }) };
+  if (sample.sums === undefined) return { ...sample, buckets: change(sample.buckets) };
+  return { ...sample, buckets: change(sample.buckets), sums: change(sample.sums) };
 };
 
 export const mapSampleSeries = <AnySample extends Sample>(
@@ -36,10 +37,7 @@ export const mapSampleSeries = <AnySample extends Sample>(
 export const filterSampleSeries = (sample: Sample, isKept: (series: Series) => boolean): Sample =>
   changeSeriesLists(sample, (list) => list.filter(isKept));
 
-/**
- * Assigns each series to the app's pod, for collectors and old scrape configs that put its name in a label other than
- * `pod`.
- */
+/** Sets each series' `pod` to the app's pod, which collectors and old scrape configs name in another label. */
 export const withAppPodNames = (sample: Sample, signals: Pick<Signals, 'podLabel'> | undefined): Sample => {
   const label = signals?.podLabel ?? 'pod';
   return label === 'pod'
@@ -55,55 +53,93 @@ export const wasPodScrapedBetween = (series: readonly Series[], pod: string | nu
   series.some((candidate) => candidate.pod === pod && candidate.points.some(([at]) => at > from && at < to));
 
 /**
- * True if the canary may have had requests from smoke tests, workflows, generated load or a preview before its first
- * user.
+ * True if the first value of a new canary series may hold requests from smoke tests, workflows, generated load or a
+ * preview. They begin before the first user, so only the series that appear up to the first step are suspected.
  */
-const hasCanaryHadTestTraffic = ({ plan: { smokeTests, workflows, load, target }, step }: Rollout): boolean =>
-  step <= 0 && ((smokeTests ?? workflows ?? load) !== undefined || target.preview?.pod === null);
+const mayFirstValuesBeTestTraffic = ({ plan, step }: Rollout): boolean => {
+  const hasTests = plan.smokeTests !== undefined || plan.workflows !== undefined || plan.load !== undefined;
+  // A preview without a pod of its own is served by the canary's pods.
+  const servesPreview = plan.target.preview?.pod === null;
+  const isPastFirstStep = step > 0;
+  return !isPastFirstStep && (hasTests || servesPreview);
+};
 
 export interface NewSeriesOptions {
+  /** True for a series that began at zero in this rollout. Unset if that is unknown. */
   readonly isNew?: (series: Series) => boolean;
+  /** If set, a new series' first value is analysed, as requests that arrived after this time. */
   readonly firstValueSince?: Ms | undefined;
 }
 
 /**
  * Returns the options for counting the series of stable's updated pods from zero. Their first scrape would otherwise
- * only give a starting value, and the analysis of the updated stable would take one more scrape interval.
+ * only give a starting value, and the analysis of the updated stable would take one more scrape interval. The options
+ * are empty before stable's update, and if a first value may hold requests from before `since`.
  */
 export const buildUpdatedStableSeriesOptions = (
   { plan, promotion: { committedAt } }: Rollout,
   { cursors }: MetricState,
   { since, signals }: { since: Ms; signals: Signals | undefined },
 ): NewSeriesOptions => {
-  // Pods that served users during the update have counted requests before `since`. A resumed job cannot know which.
-  const hasServedEarlier = isStableUpdatedUnderTraffic(plan) || Object.keys(cursors).length === 0;
-  if (committedAt === null || hasServedEarlier || signals?.podLabel == null) return {};
-  const isNewPod = (pod: string | null): boolean =>
-    (getPodFirstSeenTime(cursors, 'pod|stable', pod) ?? Number.POSITIVE_INFINITY) > committedAt;
-  return { isNew: ({ pod }) => isNewPod(pod), firstValueSince: since };
+  // Cursors are not saved, so a job without any cannot know which pods are new, or what they served before `since`.
+  const hasReadNoSeries = Object.keys(cursors).length === 0;
+  // Pods that served users during the update have counted requests before `since`.
+  const mayHaveServedEarlier = isStableUpdatedUnderTraffic(plan) || hasReadNoSeries;
+  // A router's series (null) outlive stable's pods, and without `signals` it is not known whose the series are.
+  const namesAppPods = signals?.podLabel != null;
+  if (committedAt === null || mayHaveServedEarlier || !namesAppPods) return {};
+  const isOnUpdatedPod = ({ pod }: Series): boolean => {
+    const firstSeenAt = getPodFirstSeenTime(cursors, 'stable', pod);
+    return firstSeenAt === null || firstSeenAt > committedAt;
+  };
+  return { isNew: isOnUpdatedPod, firstValueSince: since };
+};
+
+/** True if a canary pod's series must have begun in this rollout if it has no point before `since`. */
+const areCanaryPodSeriesNew = (
+  { plan }: Rollout,
+  { sampledAt, cursors }: MetricState,
+  stableSeries: readonly Series[],
+  since: Ms,
+): boolean => {
+  // A provider that has earlier points of stable would also have those of an earlier canary pod.
+  const hasEarlierPoints = stableSeries.some(({ points: [first] }) => first !== undefined && first[0] < since);
+  // Cursors are not saved, so a metric that has a sample but no cursors was sampled by an earlier job.
+  const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
+  // A canary Deployment that belongs to the user, Flagger or Argo Rollouts may have pods that are older than this job.
+  const isCanaryOwned = getWorkloadKind(plan.target).canarySource !== 'borrowed' && plan.controller === undefined;
+  const didJobCreatePods = isCanaryOwned && !isResumed;
+  return hasEarlierPoints || didJobCreatePods;
 };
 
 /**
- * Returns the options for counting series that begin in this rollout. A new series' first scrape is analysed only if
- * the metric comes from a preset, because presets exclude health probes. A custom `failures` selector may include the
- * failing probes of a starting pod.
+ * True if an earlier scrape of the same router lacked this series. Stable's series show those scrapes. Points that are
+ * less than half an interval apart belong to the same scrape.
+ */
+const isRouterSeriesNew = ({ pod, points }: Series, stableSeries: readonly Series[], scrapeMs: Ms): boolean => {
+  const firstAt = points[0]?.[0];
+  return firstAt !== undefined && wasPodScrapedBetween(stableSeries, pod, 0, firstAt - scrapeMs / 2);
+};
+
+/**
+ * Returns the options for counting the canary's series that begin in this rollout. Their first values are not analysed
+ * after test traffic, nor without `signals`, because the failing probes of a starting pod cannot be subtracted then.
  */
 export const buildNewSeriesOptions = (
   rollout: Rollout,
-  { sampledAt, cursors }: MetricState,
+  metric: MetricState,
   { stable, since, signals }: { stable: Sample | undefined; since: Ms; signals: Signals | undefined },
 ): NewSeriesOptions => {
-  const { target, timings, controller } = rollout.plan;
-  const hasHistory = listRequestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
-  const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
-  const arePodsNew =
-    hasHistory || (!isResumed && getWorkloadKind(target).canarySource !== 'borrowed' && controller === undefined);
-  const isCanaryPod = (pod: string | null): boolean =>
-    signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
-  const isNew = ({ pod, points }: Series): boolean => {
-    const absentUntil = (points[0]?.[0] ?? 0) - timings.counterIntervalMs / 2;
-    return isCanaryPod(pod) ? arePodsNew : wasPodScrapedBetween(listRequestSeries(stable), pod, 0, absentUntil);
+  const { target, timings } = rollout.plan;
+  const stableSeries = listRequestSeries(stable);
+  const arePodSeriesNew = areCanaryPodSeriesNew(rollout, metric, stableSeries, since);
+  const isNew = (series: Series): boolean => {
+    // `signals` say whether the app or a router (null) counts the requests. Without them, only the pod's name tells.
+    const isFromCanaryPod =
+      signals === undefined ? series.pod?.startsWith(`${target.canaryDeployment}-`) : signals.podLabel !== null;
+    return isFromCanaryPod ? arePodSeriesNew : isRouterSeriesNew(series, stableSeries, timings.counterIntervalMs);
   };
-  if (signals === undefined || hasCanaryHadTestTraffic(rollout)) return { isNew };
+  if (signals === undefined || mayFirstValuesBeTestTraffic(rollout)) return { isNew };
+  // A first value's requests came after the canary could first get a user. Until it can, `since` is the only limit.
   return { isNew, firstValueSince: rollout.traffic.firstTrafficAt ?? since };
 };

@@ -7,6 +7,8 @@ import { findBusiestPoints } from './quality.ts';
 const MAX_PROMETHEUS_REPLICAS = 3;
 /** A series must change its value at least this often before it can be rejected for not being a counter. */
 const MIN_VALUE_CHANGES = 8;
+/** A series with fewer distinct values for each supposed process is taken for a gauge that repeats itself. */
+const MIN_VALUES_PER_PROCESS = 3;
 
 /**
  * True if a series cannot be a counter. A counter only drops when its process restarts, and then to near zero. A series
@@ -19,10 +21,9 @@ const MIN_VALUE_CHANGES = 8;
 export const isNonCounterSeries = ({ points }: Pick<Series, 'points'>): boolean => {
   if (points.length <= MIN_VALUE_CHANGES) return false;
   const values = points.map(([, value]) => value);
-  const fallsAtEveryStride = Array.from({ length: MAX_PROMETHEUS_REPLICAS }, (_, index) => index + 1).every((stride) =>
-    hasRepeatedSmallValueDrops(values, stride),
-  );
-  return fallsAtEveryStride && !looksLikeInterleavedCounters(values);
+  for (let replicas = 1; replicas <= MAX_PROMETHEUS_REPLICAS; replicas += 1)
+    if (!hasRepeatedSmallValueDrops(values, replicas)) return false;
+  return !looksLikeInterleavedCounters(values);
 };
 
 /**
@@ -35,9 +36,10 @@ export const isNonCounterSeries = ({ points }: Pick<Series, 'points'>): boolean 
  */
 const looksLikeInterleavedCounters = (values: readonly number[]): boolean => {
   const processes = measureLongestDecreasingSubsequence(values);
-  return processes <= Math.sqrt(values.length) && new Set(values).size >= 3 * processes;
+  return processes <= Math.sqrt(values.length) && new Set(values).size >= MIN_VALUES_PER_PROCESS * processes;
 };
 
+/** Returns the length of the longest strictly decreasing subsequence, by patience sorting. 5, 9, 4, 7, 2 gives 3. */
 const measureLongestDecreasingSubsequence = (values: readonly number[]): number => {
   // For each length, `ends` holds the highest last value of any decreasing subsequence of that length.
   const ends: number[] = [];
@@ -48,14 +50,23 @@ const measureLongestDecreasingSubsequence = (values: readonly number[]): number 
   return ends.length;
 };
 
+/**
+ * True if the values keep falling a little, as a gauge's do. Each is compared with the one `stride` points before it. A
+ * drop by half or more may be a restart, so only smaller ones count. A gauge falls in about half of its changes, and a
+ * quarter is enough. Each third of the series must have such a drop, which rules out a sum that only falls for a while.
+ */
 const hasRepeatedSmallValueDrops = (values: readonly number[], stride: number): boolean => {
-  const falls = values.slice(stride).flatMap((value, index) => {
-    const before = values[index] ?? value;
-    return value === before ? [] : [value < before && value * 2 > before];
-  });
-  const third = Math.floor(falls.length / 3);
-  const isThroughout = [0, third, 2 * third].every((from) => falls.slice(from, from + third).includes(true));
-  return falls.length >= MIN_VALUE_CHANGES && isThroughout && falls.filter(Boolean).length * 4 >= falls.length;
+  const changes: ('small-drop' | 'other')[] = [];
+  for (const [index, value] of values.entries()) {
+    const before = values[index - stride];
+    if (before === undefined || value === before) continue;
+    changes.push(value < before && value * 2 > before ? 'small-drop' : 'other');
+  }
+  if (changes.length < MIN_VALUE_CHANGES) return false;
+  const third = Math.floor(changes.length / 3);
+  const isThroughout = [0, third, 2 * third].every((from) => changes.slice(from, from + third).includes('small-drop'));
+  const dropCount = changes.filter((change) => change === 'small-drop').length;
+  return isThroughout && dropCount >= changes.length / 4;
 };
 
 /**

@@ -6,6 +6,7 @@ import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import {
   addRouteCounts,
   getRouteCount,
+  type RouteCounts,
   type ScrapeReading,
   scaleRouteCounts,
   sumOverRoutes,
@@ -16,6 +17,8 @@ import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { isGuessingProbes, withoutDisprovedAssumptions } from './assumed-probes.ts';
 import type { Cursors } from './increments.ts';
+import { createPollMemory, type PollMemory } from './poll-memory.ts';
+import { removeFromRouteCounts } from './scrape-counts.ts';
 
 /** The last round of the `checks` input. Each check sent one request to one pod. */
 export interface SmokeTestRequests {
@@ -26,6 +29,7 @@ export interface SmokeTestRequests {
 interface ProbeOptions {
   readonly version: VersionRole;
   readonly signals?: Signals | undefined;
+  /** False if the route sent the version no traffic during a scrape. If it is unset, every scrape may have had some. */
   readonly mayHaveHadTraffic?: (reading: ScrapeReading) => boolean;
   readonly smokeRequests?: SmokeTestRequests | undefined;
 }
@@ -35,164 +39,268 @@ interface ProbeOptions {
  * also includes the probes of this period.
  */
 const TARGET_DISCOVERY_MS: Ms = 10_000;
+/** A scrape that covers less time than this is taken for one of the action's own direct scrapes. */
 const MAX_DIRECT_READING_MS: Ms = 5_000;
 /** The status that frameworks return to a readiness probe while they start. */
 const NOT_READY_STATUS = '503';
+/** This stands for every successful status: 2xx, and gRPC's `OK`. */
+const SUCCESS = 'success';
+
+/** Lists the wanted counts of a route. A null `route` means all: first '' (no route label), and then the busiest. */
+const listCounts = (counts: RouteCounts, route: string | null, isWanted: (countName: string) => boolean) =>
+  Object.entries(counts)
+    .map(([key, count]) => {
+      const [countName, countRoute] = parseCountKey(key);
+      return { countName, countRoute, count };
+    })
+    .filter(({ countName, countRoute }) => isWanted(countName) && (route === null || countRoute === route))
+    .sort((a, b) => Number(a.countRoute !== '') - Number(b.countRoute !== '') || b.count - a.count);
+
+const matchesStatus = (countName: string, status: string): boolean =>
+  status === SUCCESS
+    ? getHttpStatusClass(countName) === 2 || countName === 'OK'
+    : countName === status || countName === `${status[0]}xx`;
 
 /**
- * Removes up to `maxRequests` requests from the counts of one scrape interval. Without a `status`, they are successes.
- * A null `route` means any route: first the requests without one, and then the busiest.
+ * Lists the requests with this route and status. If the series have no status label, only successes can be found, as
+ * the requests that did not fail. Their `countName` is null.
  */
+const listMatchingRequests = (
+  counts: RouteCounts,
+  route: string | null,
+  status: string,
+): readonly { readonly countName: string | null; readonly countRoute: string; readonly count: number }[] => {
+  const hasStatuses = Object.keys(counts).some((key) => isResponseStatus(parseCountKey(key)[0]));
+  if (hasStatuses) return listCounts(counts, route, (countName) => matchesStatus(countName, status));
+  if (status !== SUCCESS) return [];
+  return listCounts(counts, route, (countName) => countName === REQUESTS_KEY).map(({ countRoute, count }) => {
+    const successes = count - getRouteCount(counts, FAILED_KEY, countRoute);
+    return { countName: null, countRoute, count: successes };
+  });
+};
+
+/**
+ * Limits a histogram's slow requests, whose keys are `>BOUND ROUTE`, to the requests that are left. A histogram does
+ * not show how long the probes took. They count as its fastest requests, which may be slow too.
+ */
+const capSlowRequests = (reading: ScrapeReading, slowKeys: readonly string[]): ScrapeReading => {
+  const counts = { ...reading.counts };
+  for (const key of slowKeys) {
+    const [, route] = parseCountKey(key);
+    counts[key] = Math.min(counts[key] ?? 0, getRouteCount(counts, REQUESTS_KEY, route));
+  }
+  return { ...reading, failures: reading.failures.map((count) => Math.min(count, reading.requests)), counts };
+};
+
+/** Returns a scrape without up to `maxRequests` of its requests with this route and status. A null `route` is any. */
 const subtractRequests = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string | null,
-  status?: string,
+  status = SUCCESS,
 ): ScrapeReading => {
-  const hasStatuses = Object.keys(reading.counts).some((key) => isResponseStatus(parseCountKey(key)[0]));
-  const matchesStatus = (countName: string): boolean => {
-    if (!hasStatuses) return status === undefined && countName === REQUESTS_KEY;
-    return status === undefined
-      ? getHttpStatusClass(countName) === 2 || countName === 'OK'
-      : countName === status || countName === `${status[0]}xx`;
-  };
   const counts = { ...reading.counts };
-  let [remaining, removedFailures] = [maxRequests, 0];
-  const hasRoute = (key: string): number => Number(parseCountKey(key)[1] !== '');
-  const entries = Object.entries(counts).sort(([keyA, a], [keyB, b]) => hasRoute(keyA) - hasRoute(keyB) || b - a);
-  for (const [key, count] of entries) {
-    const [countName, countRoute] = parseCountKey(key);
-    if (!matchesStatus(countName) || (route !== null && countRoute !== route)) continue;
-    // Without statuses, the request count includes the failed requests, which must not be removed.
-    const failed = getRouteCount(counts, FAILED_KEY, countRoute);
-    const amount = Math.max(0, Math.min(remaining, count - (hasStatuses ? 0 : failed)));
-    const failures = getHttpStatusClass(countName) === 5 ? Math.min(amount, failed) : 0;
-    for (const countKey of new Set([key, toCountKey(REQUESTS_KEY, countRoute)]))
-      counts[countKey] = (counts[countKey] ?? 0) - amount;
-    if (failures > 0) counts[toCountKey(FAILED_KEY, countRoute)] = failed - failures;
-    [remaining, removedFailures] = [remaining - amount, removedFailures + failures];
+  let remaining = maxRequests;
+  let removedFailures = 0;
+  for (const { countName, countRoute, count } of listMatchingRequests(counts, route, status)) {
+    const amount = Math.max(0, Math.min(remaining, count));
+    // Only a 5xx is taken for a failure. The route has fewer failures if the `failures` selector leaves this one out.
+    const isFailure = countName !== null && getHttpStatusClass(countName) === 5;
+    const failed = isFailure ? Math.min(amount, getRouteCount(counts, FAILED_KEY, countRoute)) : 0;
+    removeFromRouteCounts(counts, countRoute, { requests: amount, status: countName, failed });
+    remaining -= amount;
+    removedFailures += failed;
   }
   const requests = reading.requests - (maxRequests - remaining);
-  // A histogram does not show how long the probes took. They count as its fastest requests, which may be slow too.
-  for (const [key, count] of Object.entries(counts)) {
-    if (key.startsWith('>'))
-      counts[key] = Math.min(count, counts[toCountKey(REQUESTS_KEY, parseCountKey(key)[1])] ?? 0);
-  }
-  const isHistogram = Object.keys(counts).some((key) => key.startsWith('>'));
-  const failures = reading.failures.map((count) => (isHistogram ? Math.min(count, requests) : count - removedFailures));
-  return { ...reading, requests, failures, counts };
+  // Only a histogram has `>BOUND` counts. Its `failures` are slow requests, and not errors.
+  const slowKeys = Object.keys(counts).filter((key) => key.startsWith('>'));
+  if (slowKeys.length > 0) return capSlowRequests({ ...reading, requests, counts }, slowKeys);
+  return { ...reading, requests, failures: reading.failures.map((count) => count - removedFailures), counts };
 };
 
-/**
- * Records which health probes have been subtracted from the counters. The entries share a map with each series' last
- * processed point. They last from poll to poll, but are not saved with the rollout's state.
- */
-type PollMemory = Record<string, Cursors[string]>;
-
 const OVERSUBTRACTED_KEY = 'oversubtracted';
+const SCRAPES_NOT_COUNTED_KEY = 'scrapes-not-counted';
 
-/**
- * True if an idle pod counted fewer probes or scrapes than were expected. User requests were then subtracted in their
- * place.
- */
+/** True if an idle pod counted fewer probes or scrapes than expected, so that users were subtracted in their place. */
 export const wereUsersSubtracted = (cursors: Cursors, version: VersionRole): boolean =>
   cursors[`${OVERSUBTRACTED_KEY}|${version}`] !== undefined;
 
 /**
- * Returns the probes to subtract. A client that calls as regularly as a probe looks like one in stable's history, but
- * it follows the weight. An inferred probe is therefore dropped once any pod goes without it for two periods.
+ * Marks the route of an inferred probe as disproved once it has been silent on any pod for two periods. A client that
+ * calls as regularly as a probe looks like one in stable's history, but it follows the weight. A startup probe is meant
+ * to stop, so its silence disproves nothing.
  */
-const dropDisprovedProbes = (
+const recordDisprovedProbes = (
   probes: readonly CountedProbe[],
   reading: ScrapeReading,
   memory: PollMemory,
-  { pod, perScrape }: { readonly pod: string; readonly perScrape: number },
-): readonly CountedProbe[] => {
+  { pod, scrapeRequests }: ProbedPod,
+): void => {
   for (const { route, intervalMs, isStartup, isInferred } of probes) {
-    if (isInferred !== true || isStartup) continue;
+    if (!isInferred || isStartup) continue;
     const requests =
-      route === null ? reading.requests - perScrape : (reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0);
-    const key = `heard|${pod}|${route}`;
-    const heardAt = memory[key]?.[0];
-    if (requests > 0) memory[key] = [reading.to, 0];
-    else if (heardAt !== undefined && reading.to - heardAt > 2 * intervalMs)
-      memory[`unprobed|${route}`] = [reading.to, 0];
+      route === null ? reading.requests - scrapeRequests : getRouteCount(reading.counts, REQUESTS_KEY, route);
+    const key = `last-probe|${pod}|${route}`;
+    const lastSeenAt = memory.getTime(key);
+    // A probe that the pod has not had yet may still begin.
+    const hasStopped = lastSeenAt !== undefined && reading.to - lastSeenAt > 2 * intervalMs;
+    if (requests > 0) memory.remember(key, { at: reading.to });
+    else if (hasStopped) memory.remember(`disproved-probe|${route}`);
   }
-  return probes.filter(({ route, isInferred }) => isInferred !== true || memory[`unprobed|${route}`] === undefined);
 };
 
-const countRequestsPerScrape = (scrapeCounting: Signals['scrapeCounting'], memory: PollMemory): number =>
-  scrapeCounting === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
+const isProbeDisproved = ({ route, isInferred }: CountedProbe, memory: PollMemory): boolean =>
+  isInferred === true && memory.has(`disproved-probe|${route}`);
 
+/** Returns the requests that a scrape itself adds to the counters. It is 1 if the app may count its scrapes. */
+const countRequestsPerScrape = ({ scrapeCounting }: Signals, memory: PollMemory): number =>
+  scrapeCounting === 'not-counted' || memory.has(SCRAPES_NOT_COUNTED_KEY) ? 0 : 1;
+
+const isScrapeCountingUnknown = ({ scrapeCounting }: Signals, memory: PollMemory): boolean =>
+  scrapeCounting === 'maybe' && !memory.has(SCRAPES_NOT_COUNTED_KEY);
+
+/**
+ * A probe that was expected but not yet counted is subtracted from the next scrape. This backlog is capped, because a
+ * larger one means that the app does not count the probe at all.
+ */
+const MAX_BACKLOG_PER_PROBE = 2;
+
+interface DueRequests {
+  /** The time for which the kubelet probed the pod. */
+  readonly probedMs: Ms;
+  /** True until the pod has served a user. */
+  readonly isStarting: boolean;
+  /** The requests for the metrics themselves, which have no route. */
+  readonly scrapeRequests: number;
+  /** The probes that were due in the previous scrape, but not subtracted from it. It may be a fraction. */
+  readonly backlog: number;
+}
+
+/**
+ * Subtracts the probes that are due on one route, and returns the remainder as `missing`. In 15s, 1.5 probes with a
+ * period of 10s are due, so 1 is subtracted and 0.5 are missing. A starting pod also gets its startup probes, and may
+ * answer any probe with a 503.
+ */
+const subtractProbesOnRoute = (
+  reading: ScrapeReading,
+  route: string | null,
+  probes: readonly CountedProbe[],
+  { probedMs, isStarting, scrapeRequests, backlog }: DueRequests,
+): { readonly rest: ScrapeReading; readonly missing: number } => {
+  const periodicProbes = sumBy(probes, ({ isStartup, intervalMs }) => (isStartup ? 0 : probedMs / intervalMs));
+  const startupProbes = sumBy(probes, ({ isStartup, intervalMs }) => (isStartup ? probedMs / intervalMs : 0));
+  const due = periodicProbes + (route === null ? scrapeRequests : 0) + backlog;
+  let rest = reading;
+  if (isStarting) rest = subtractRequests(rest, Math.floor(due + startupProbes), route, NOT_READY_STATUS);
+  const notReadyProbes = reading.requests - rest.requests;
+  rest = subtractRequests(rest, Math.max(0, Math.floor(due) - notReadyProbes), route);
+  const subtracted = reading.requests - rest.requests;
+  return { rest, missing: Math.max(0, due - subtracted) };
+};
+
+interface ProbedPod extends Pick<DueRequests, 'isStarting' | 'scrapeRequests'> {
+  /** The pod's version and name, under which the memory knows it. */
+  readonly pod: string;
+  readonly isFirstScrape: boolean;
+}
+
+/**
+ * Subtracts the due requests on each route, and carries the missing ones over to the pod's next scrape.
+ * `isBacklogFull` is true if a route lacked more than may be carried over.
+ */
+const subtractProbesWithBacklog = (
+  reading: ScrapeReading,
+  probes: readonly CountedProbe[],
+  memory: PollMemory,
+  { pod, isFirstScrape, isStarting, scrapeRequests }: ProbedPod,
+): { readonly users: ScrapeReading; readonly isBacklogFull: boolean } => {
+  const durationMs = reading.to - reading.from;
+  const probedMs = isFirstScrape ? durationMs + TARGET_DISCOVERY_MS : durationMs;
+  // After a pod's first direct scrape the backlog is smaller, because the allowance for discovery would cost it users.
+  const maxBacklogPerProbe = isFirstScrape && durationMs < MAX_DIRECT_READING_MS ? 1 : MAX_BACKLOG_PER_PROBE;
+  let isBacklogFull = false;
+  let users = reading;
+  // The null route is always visited, because the scrapes themselves are subtracted there.
+  for (const route of new Set([...probes.map((probe) => probe.route), null])) {
+    const routeProbes = probes.filter((probe) => probe.route === route);
+    const probeCount = routeProbes.length;
+    const backlogKey = `backlog|${pod}|${route}`;
+    // A new pod begins with one request for each probe, so that rounding down leaves no probe among its users.
+    const carriedOver = memory.getAmount(backlogKey) ?? probeCount;
+    // The cap applies again here, because a probe may have been disproved since the last scrape.
+    const backlog = Math.min(MAX_BACKLOG_PER_PROBE * probeCount, carriedOver);
+    const due = { probedMs, isStarting, scrapeRequests, backlog };
+    const { rest, missing } = subtractProbesOnRoute(users, route, routeProbes, due);
+    users = rest;
+    const maxBacklog = maxBacklogPerProbe * probeCount;
+    memory.remember(backlogKey, { amount: Math.min(maxBacklog, missing) });
+    if (missing > maxBacklog) isBacklogFull = true;
+  }
+  return { users, isBacklogFull };
+};
+
+/**
+ * Returns one scrape of a pod without the expected probes and metrics scrapes. `memory` records whether the pod has
+ * been scraped and has served a user, and which expectations it has disproved.
+ */
 const subtractProbes = (
   reading: ScrapeReading,
   memory: PollMemory,
   version: VersionRole,
   signals: Signals,
 ): ScrapeReading => {
-  const { probes: expectedProbes, scrapeCounting } = signals;
   const pod = `${version}|${reading.pod ?? ''}`;
-  const isFirst = memory[`probed|${pod}`] === undefined;
-  const isStarting = memory[`served|${pod}`] === undefined;
-  const ms = reading.to - reading.from + (isFirst ? TARGET_DISCOVERY_MS : 0);
-  const markUsersAsSubtracted = (): void => {
-    if (!isStarting) memory[`${OVERSUBTRACTED_KEY}|${version}`] = [reading.to, 0];
-  };
+  const isFirstScrape = !memory.has(`scraped|${pod}`);
+  const isStarting = !memory.has(`served|${pod}`);
+  const isIdle = reading.requests === 0;
   // An app that counts metrics scrapes as requests has at least one request in every scrape interval. An interval
-  // without any proves that this app does not count them.
-  if (scrapeCounting === 'maybe' && reading.requests === 0 && !isFirst) {
-    if (memory['scrapes'] === undefined) markUsersAsSubtracted();
-    memory['scrapes'] = [reading.to, 0];
-  }
-  const perScrape = countRequestsPerScrape(scrapeCounting, memory);
-  const probes = dropDisprovedProbes(expectedProbes, reading, memory, { pod, perScrape });
-  let rest = reading;
-  for (const route of new Set([...probes.map((probe) => probe.route), null])) {
-    const routeProbes = probes.filter((probe) => probe.route === route);
-    const estimateProbeCount = (isStartup: boolean): number =>
-      sumBy(routeProbes, (probe) => (probe.isStartup === isStartup ? ms / probe.intervalMs : 0));
-    const key = `debt|${pod}|${route}`;
-    const toSubtract =
-      estimateProbeCount(false) +
-      (route === null ? perScrape : 0) +
-      Math.min(2 * routeProbes.length, memory[key]?.[1] ?? routeProbes.length);
-    const before = rest.requests;
-    if (isStarting)
-      rest = subtractRequests(rest, Math.floor(toSubtract + estimateProbeCount(true)), route, NOT_READY_STATUS);
-    rest = subtractRequests(rest, Math.max(0, Math.floor(toSubtract) - (before - rest.requests)), route);
-    // A probe that was expected but not yet counted is subtracted from the next scrape. This backlog is capped at two
-    // per probe, because a larger one means that the app does not count the probe at all.
-    // After a pod's first direct scrape it is one per probe, because the allowance for discovery would cost it users.
-    const maxBacklog = (isFirst && reading.to - reading.from < MAX_DIRECT_READING_MS ? 1 : 2) * routeProbes.length;
-    const backlog = Math.max(0, toSubtract - (before - rest.requests));
-    if (backlog > maxBacklog && reading.requests === 0) markUsersAsSubtracted();
-    memory[key] = [reading.to, Math.min(maxBacklog, backlog)];
-  }
-  memory[`probed|${pod}`] = [reading.to, 0];
-  if (rest.requests > 0) memory[`served|${pod}`] = [reading.to, 0];
-  return rest;
+  // without any proves that this app does not count them, except the first: a scrape is counted after its response.
+  const disprovesScrapes = isIdle && !isFirstScrape && isScrapeCountingUnknown(signals, memory);
+  if (disprovesScrapes) memory.remember(SCRAPES_NOT_COUNTED_KEY);
+
+  const probedPod = { pod, isFirstScrape, isStarting, scrapeRequests: countRequestsPerScrape(signals, memory) };
+  recordDisprovedProbes(signals.probes, reading, memory, probedPod);
+  const probes = signals.probes.filter((probe) => !isProbeDisproved(probe, memory));
+  const { users, isBacklogFull } = subtractProbesWithBacklog(reading, probes, memory, probedPod);
+
+  // If the app does not count all that was expected, the pod's earlier scrapes lost users in its place. A starting pod
+  // has shown no users that it could have lost.
+  const hasExpectedTooMany = disprovesScrapes || (isIdle && isBacklogFull);
+  if (hasExpectedTooMany && !isStarting) memory.remember(`${OVERSUBTRACTED_KEY}|${version}`);
+  memory.remember(`scraped|${pod}`);
+  if (users.requests > 0) memory.remember(`served|${pod}`);
+  return users;
 };
 
+/** Subtracts each smoke test of the last round once, from the first scrape after it that has a matching request. */
 const subtractSmokeTests = (
   reading: ScrapeReading,
   memory: PollMemory,
-  checks: SmokeTestRequests,
-  signals: Signals,
+  round: SmokeTestRequests,
+  { routeLabels }: Signals,
 ): ScrapeReading => {
+  if (reading.to < round.at) return reading;
   let rest = reading;
-  for (const [index, { path, expectedStatus }] of checks.requests.entries()) {
+  for (const [index, { path, expectedStatus }] of round.requests.entries()) {
+    const key = `check|${index}`;
     const route = path.replace(/\?.*/, '');
-    const isPending = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
-    if (!isPending || (signals.routeLabels.length > 0 && isProbeRoute(route))) continue;
+    const wasSubtracted = memory.getTime(key) === round.at;
+    // With route labels, the series of health routes such as `/healthz` never enter a reading.
+    const wasDroppedAsProbe = routeLabels.length > 0 && isProbeRoute(route);
+    if (wasSubtracted || wasDroppedAsProbe) continue;
+    // The path may not be a route, as with `/items/7` and `/items/:id`. The request is then taken from any route.
     const hasRouteCounts = toCountKey(REQUESTS_KEY, route) in reading.counts;
-    const next = subtractRequests(rest, 1, hasRouteCounts ? route : null, expectedStatus?.toString());
-    if (next.requests < rest.requests) memory[`check|${index}`] = [checks.at, 0];
-    rest = next;
+    const requestsBefore = rest.requests;
+    rest = subtractRequests(rest, 1, hasRouteCounts ? route : null, expectedStatus?.toString());
+    if (rest.requests < requestsBefore) memory.remember(key, { at: round.at });
   }
   return rest;
 };
 
-/** Among frequent direct scrapes, Prometheus's scrape is one more request with a fixed period. */
+/**
+ * Adapts the signals to readings that come from the action's frequent direct scrapes. Prometheus's scrape is then one
+ * more periodic probe, and `scrapeCounting` says whether the app counts the direct scrapes.
+ */
 const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
   const { directScrape, probes } = signals;
   if (directScrape === undefined) return signals;
@@ -201,57 +309,83 @@ const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
 };
 
 /** True if scrapes are subtracted although nothing has shown that the app counts them. */
-const isGuessingScrapes = ({ scrapeCounting, areScrapesAssumed }: Signals, memory: PollMemory): boolean =>
-  areScrapesAssumed === true || (scrapeCounting === 'maybe' && memory['scrapes'] === undefined);
+const isGuessingScrapes = (signals: Signals, memory: PollMemory): boolean =>
+  signals.areScrapesAssumed === true || isScrapeCountingUnknown(signals, memory);
 
 /**
- * Returns the part of a subtraction that rests on the guess that the app counts its probes. That excludes a starting
- * pod's 503s, and the scrapes that are proven or that an interval without requests would have disproved.
+ * Returns 1 if a scrape's own request is subtracted even if the app turns out not to count its probes, and otherwise 0.
+ * A scrape that is only `maybe` counted gives 1 too. It is a separate guess, which an interval without requests ends.
+ */
+const countScrapesOutsideProbeGuess = (expected: Signals, memory: PollMemory): number => {
+  // Assumed scrapes are given up together with the assumed probes. Direct scrapes are never assumed to be `counted`.
+  const isPartOfProbeGuess = expected.areScrapesAssumed && expected.scrapeCounting === 'counted';
+  return isPartOfProbeGuess ? 0 : countRequestsPerScrape(expected, memory);
+};
+
+type AssumedProbes = NonNullable<ScrapeReading['assumedProbes']>;
+
+/** Returns the requests that `whole` has beyond `part`. In a histogram, `failures` are the slow ones among them. */
+const computeDifference = (whole: ScrapeReading, part: ScrapeReading): AssumedProbes => ({
+  requests: Math.max(0, whole.requests - part.requests),
+  failures: whole.failures.map((count, index) => Math.max(0, count - (part.failures[index] ?? 0))),
+  counts: addRouteCounts([whole.counts, scaleRouteCounts(part.counts, -1)]),
+});
+
+/**
+ * Returns the requests that were subtracted from `reading` to give `users`, but are users if the app does not count its
+ * probes. The subtraction is repeated without that guess, and the results are compared. If 10 requests lost a starting
+ * pod's 503, a scrape and 2 probes, the guess leaves 6 users. Without it 8 are left, so the 2 probes are returned.
  */
 const selectAssumedProbes = (
   reading: ScrapeReading,
   users: ScrapeReading,
-  { scrapeCounting, areScrapesAssumed }: Signals,
-  memory: PollMemory,
-): NonNullable<ScrapeReading['assumedProbes']> => {
-  const notReady = sumOverRoutes(reading.counts, FAILED_KEY) - sumOverRoutes(users.counts, FAILED_KEY);
-  const ready = subtractRequests(reading, notReady, null, NOT_READY_STATUS);
-  const scrapes =
-    areScrapesAssumed && scrapeCounting === 'counted' ? 0 : countRequestsPerScrape(scrapeCounting, memory);
-  const { requests, failures, counts } = subtractRequests(
-    ready,
-    Math.min(scrapes, ready.requests - users.requests),
-    null,
-  );
-  return {
-    requests: Math.max(0, requests - users.requests),
-    failures: failures.map((count, index) => Math.max(0, count - (users.failures[index] ?? 0))),
-    counts: addRouteCounts([counts, scaleRouteCounts(users.counts, -1)]),
-  };
+  scrapesOutsideGuess: number,
+): AssumedProbes => {
+  // The only failures that are ever subtracted are a starting pod's 503s, which are not taken for users either way.
+  const notReadyProbes = sumOverRoutes(reading.counts, FAILED_KEY) - sumOverRoutes(users.counts, FAILED_KEY);
+  const withoutNotReady = subtractRequests(reading, notReadyProbes, null, NOT_READY_STATUS);
+  // The scrape is only removed here if it was among the successes that `users` lost.
+  const subtractedSuccesses = withoutNotReady.requests - users.requests;
+  const usersWithoutGuess = subtractRequests(withoutNotReady, Math.min(scrapesOutsideGuess, subtractedSuccesses), null);
+  return computeDifference(usersWithoutGuess, users);
+};
+
+/** Counts the requests that one scrape lost on a guess: its assumed probes, and the scrape's own request. */
+const countGuessedRequests = (reading: ScrapeReading, users: ScrapeReading, isScrapeGuessed: boolean): number => {
+  const assumedProbes = users.assumedProbes?.requests ?? 0;
+  // If more than the assumed probes was subtracted, one of those requests is taken for the scrape.
+  const wasScrapeSubtracted = users.requests + assumedProbes < reading.requests;
+  return assumedProbes + (wasScrapeSubtracted && isScrapeGuessed ? 1 : 0);
 };
 
 /**
- * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user
- * requests remain.
+ * Subtracts health probes, metrics scrapes and smoke tests from the counts of an app's pods, so that only user requests
+ * remain. `assumedScrapes` counts the probes and scrapes that were subtracted without proof that the app counts them.
  */
 export const withoutProbeRequests = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,
   { version, signals, smokeRequests, mayHaveHadTraffic = () => true }: ProbeOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors; readonly assumedScrapes: number } => {
-  let assumedScrapes = 0;
+  // A null `podLabel` means that a router counts the requests, and probes do not pass through it.
   if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null)
-    return { readings, cursors, assumedScrapes };
-  const memory: PollMemory = { ...cursors };
-  const periodicSignals = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, memory));
-  const userReadings = readings.map((reading) => {
-    let rest = subtractProbes(reading, memory, version, periodicSignals);
-    if (isGuessingProbes(signals, memory) && (rest.requests > 0 || mayHaveHadTraffic(reading)))
-      rest = { ...rest, assumedProbes: selectAssumedProbes(reading, rest, periodicSignals, memory) };
-    const assumedProbes = rest.assumedProbes?.requests ?? 0;
-    const isScrapeAssumed = rest.requests + assumedProbes < reading.requests && isGuessingScrapes(signals, memory);
-    assumedScrapes += assumedProbes + Number(isScrapeAssumed);
-    return smokeRequests === undefined ? rest : subtractSmokeTests(rest, memory, smokeRequests, signals);
-  });
-  return { readings: userReadings, cursors: memory, assumedScrapes };
+    return { readings, cursors, assumedScrapes: 0 };
+  const memory = createPollMemory(cursors);
+  const expected = withPrometheusScrapeAsProbe(withoutDisprovedAssumptions(signals, cursors));
+  const userReadings: ScrapeReading[] = [];
+  let assumedScrapes = 0;
+  for (const reading of readings) {
+    let users = subtractProbes(reading, memory, version, expected);
+    // A pod that had no traffic cannot have lost users to the guess.
+    const mayProbesBeUsers = isGuessingProbes(signals, cursors) && (users.requests > 0 || mayHaveHadTraffic(reading));
+    if (mayProbesBeUsers) {
+      const assumedProbes = selectAssumedProbes(reading, users, countScrapesOutsideProbeGuess(expected, memory));
+      users = { ...users, assumedProbes };
+    }
+    // This asks about Prometheus's scrapes, so it reads `signals`. `expected` may describe the direct scrapes instead.
+    assumedScrapes += countGuessedRequests(reading, users, isGuessingScrapes(signals, memory));
+    if (smokeRequests !== undefined) users = subtractSmokeTests(users, memory, smokeRequests, signals);
+    userReadings.push(users);
+  }
+  return { readings: userReadings, cursors: memory.cursors, assumedScrapes };
 };

@@ -1,13 +1,25 @@
-// The power analysis estimates which regressions a plan detects, and when.
+// The power analysis estimates which regressions a plan detects, and when. It runs the real analysis on both versions'
+// expected counts, which may be fractional.
+//
+// Let R be the requests per second, w the canary's share, p stable's failure ratio, r the size of the regression and d
+// the tolerance. Each second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood
+// ratio of the alternative r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi. That is linear
+// in the counts, so when the expected counts cause a rollback, about half of real releases have had one too.
 
+import type { Evidence } from '../../../base/model/evidence.ts';
 import type { Detection, RegressionFactor, TotalFailureCost } from '../../../base/model/forecast.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { PlannedCounter } from '../../../base/model/planned-metric.ts';
 import { sumBy } from '../../../base/util/sums.ts';
-import type { Ms } from '../../../base/util/units.ts';
-import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
-import { BROKEN_CANARY } from '../comparison/trickle.ts';
-import { buildEvidenceSettings } from '../comparison/verdict.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import {
+  computeFailureRatioUpperLimit,
+  type EvidenceSettings,
+  NO_EVIDENCE,
+  updateEvidence,
+} from '../statistics/evidence.ts';
+import { BROKEN_CANARY } from '../verdict/trickle.ts';
+import { buildEvidenceSettings } from '../windows/evidence-settings.ts';
 import type { BacktestPlan } from './backtest.ts';
 import { analyseSimulatedMetrics } from './simulate.ts';
 
@@ -41,17 +53,8 @@ const Z_SCORE_90_PERCENT = 1.28;
 const RESOLUTION_MS: Ms = 100;
 
 /**
- * Estimates when regressions that start in step `firstStep` are detected, up to the end of step `lastStep`. The real
- * analysis is run on both versions' expected counts, which may be fractional.
- *
- * Let R be the requests per second, w the canary's share, p stable's failure ratio, r the size of the regression and d
- * the tolerance. Each second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood
- * ratio of the alternative r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi.
- *
- * When this expected evidence score reaches the threshold with at least three failures, half of real releases have
- * reached it too. The score is a sum of exponentials, and so convex in time. It crosses the threshold once, and
- * bisection finds that time. To check for 90% power, the canary's failures are lowered by 1.28 standard deviations,
- * each sqrt(phi k (1-p)).
+ * For each size of regression that starts in step `firstStep`, returns the median time to its rollback, and whether
+ * nine of ten are rolled back. Only rollbacks up to the end of step `lastStep` count.
  */
 export const estimateDetectionTimes = (
   profile: TrafficProfile,
@@ -62,18 +65,18 @@ export const estimateDetectionTimes = (
   const maxRatio = Math.max(0, ...profile.failureRatios.map(({ failureRatio }) => failureRatio));
   const totalMs = sumBy(schedule.steps.slice(firstStep, lastStep + 1), ({ ms }) => ms);
   // If stable never failed, multiples of its failure ratio are meaningless, so only a total failure is forecast.
-  return REGRESSION_SIZES.filter((factor) => factor === 'all' || (maxRatio > 0 && maxRatio * factor < 1)).map(
-    (factor) => {
-      const estimate = (zScore: number): Ms | null =>
-        estimateTimeToRollback(profile, schedule, { factor, firstStep, zScore }, totalMs, schedule.scrapeMs / 2);
-      return { regressionFactor: factor, medianMs: estimate(0), isReliable: estimate(Z_SCORE_90_PERCENT) !== null };
-    },
-  );
+  const factors = REGRESSION_SIZES.filter((factor) => factor === 'all' || (maxRatio > 0 && maxRatio * factor < 1));
+  const meanLagMs = schedule.scrapeMs / 2;
+  return factors.map((factor) => {
+    const estimate = (zScore: number): Ms | null =>
+      estimateTimeToRollback(profile, schedule, { factor, firstStep, zScore }, totalMs, meanLagMs);
+    return { regressionFactor: factor, medianMs: estimate(0), isReliable: estimate(Z_SCORE_90_PERCENT) !== null };
+  });
 };
 
 /**
  * Estimates the time and requests until a canary that fails every request is rolled back. Returns null if the plan ends
- * first.
+ * first. `maxRequests` assumes the latest possible scrape, or equals `requests` if the plan ends before that one.
  */
 export const estimateCostOfFullyBrokenCanary = (
   profile: TrafficProfile,
@@ -82,28 +85,32 @@ export const estimateCostOfFullyBrokenCanary = (
   const regression = { factor: 'all', firstStep: 0, zScore: 0 } as const;
   const schedule = getScheduleOfRegression(profile, planned, regression);
   const totalMs = sumBy(schedule.steps, ({ ms }) => ms);
-  const estimate = (lagMs: Ms): Ms | null => estimateTimeToRollback(profile, planned, regression, totalMs, lagMs);
+  const estimate = (lagMs: Ms): Ms | null => estimateTimeToRollback(profile, schedule, regression, totalMs, lagMs);
   const countRequests = (ms: Ms): number => sumBy(listStepRequests(profile, schedule, ms), ({ canary }) => canary);
+  // The newest data is half a scrape interval old on average, and a whole one at worst.
   const detectionMs = estimate(schedule.scrapeMs / 2);
   if (detectionMs === null) return null;
   const maxRequests = countRequests(estimate(schedule.scrapeMs) ?? detectionMs);
   return { detectionMs, requests: countRequests(detectionMs), maxRequests };
 };
 
-/** A canary that fails every request never leaves its trickle, and needs a few more failures there. */
+/**
+ * Returns the schedule that a rollout with this regression follows. That is the planned one, except that a canary which
+ * fails every request from the start never leaves its trickle, and needs a few more failures for a rollback there.
+ */
 const getScheduleOfRegression = (
   { spec }: TrafficProfile,
   schedule: ForecastSchedule,
   regression: Regression,
 ): ForecastSchedule => {
   const { trickle, analysis } = schedule;
-  if (trickle === undefined || spec.kind !== 'counted' || regression.factor !== 'all' || regression.firstStep > 0)
-    return schedule;
-  const endless = { ...trickle, ms: Number.POSITIVE_INFINITY };
-  return { ...schedule, trickle: endless, analysis: { ...analysis, minFailures: BROKEN_CANARY.failures } };
+  const failsEverythingFromStart = spec.kind === 'counted' && regression.factor === 'all' && regression.firstStep === 0;
+  if (trickle === undefined || !failsEverythingFromStart) return schedule;
+  const endlessTrickle = { ...trickle, ms: Number.POSITIVE_INFINITY };
+  return { ...schedule, trickle: endlessTrickle, analysis: { ...analysis, minFailures: BROKEN_CANARY.failures } };
 };
 
-/** Returns the time until a regression causes a rollback, or null if that takes over `totalMs`. Data is `lagMs` old. */
+/** Returns the time until the poll that rolls a regression back, or null after `totalMs`. Its data is `lagMs` old. */
 const estimateTimeToRollback = (
   profile: TrafficProfile,
   planned: ForecastSchedule,
@@ -112,58 +119,87 @@ const estimateTimeToRollback = (
   lagMs: Ms,
 ): Ms | null => {
   const schedule = getScheduleOfRegression(profile, planned, regression);
-  if (!wouldRollBack(profile, schedule, regression, totalMs)) return null;
+  const sufficientMs = findRollbackCrossing((ms) => wouldRollBack(profile, schedule, regression, ms), totalMs);
+  if (sufficientMs === null) return null;
+  const { pollIntervalMs, providerDelayMs = 0 } = schedule;
+  const pollCount = Math.ceil((sufficientMs + lagMs) / pollIntervalMs);
+  const rollbackMs = pollCount * pollIntervalMs + providerDelayMs;
+  return rollbackMs > totalMs ? null : rollbackMs;
+};
+
+/**
+ * Bisects for a time at which the counts come to suffice for a rollback, or returns null if they do not at `totalMs`.
+ * With constant rates and a constant share, the score is convex in time, and so crosses the threshold only once.
+ * Otherwise it may fall again. An earlier crossing can then be missed, which errs towards a later rollback or none.
+ */
+const findRollbackCrossing = (doCountsSuffice: (elapsedMs: Ms) => boolean, totalMs: Ms): Ms | null => {
+  if (!doCountsSuffice(totalMs)) return null;
   let [low, high] = [0, totalMs];
   while (high - low > RESOLUTION_MS) {
     const middle = (low + high) / 2;
-    if (wouldRollBack(profile, schedule, regression, middle)) high = middle;
+    if (doCountsSuffice(middle)) high = middle;
     else low = middle;
   }
-  const { pollIntervalMs, providerDelayMs = 0 } = schedule;
-  const pollMs = Math.ceil((high + lagMs) / pollIntervalMs) * pollIntervalMs + providerDelayMs;
-  return pollMs > totalMs ? null : pollMs;
+  return high;
 };
 
-/** One observation per step is enough for the evidence, because the rates are constant within a step. */
-const wouldRollBack = (
-  profile: TrafficProfile,
-  schedule: ForecastSchedule,
-  regression: Regression,
-  ms: Ms,
-): boolean => {
+/** True if the real analysis would fail the metric on its expected counts, `elapsedMs` after the regression began. */
+const wouldRollBack = (profile: TrafficProfile, schedule: ForecastSchedule, regression: Regression, elapsedMs: Ms) => {
   const { spec, calibration } = profile;
-  const { factor, firstStep, zScore } = regression;
-  const requests = listStepRequests(
-    profile,
-    schedule,
-    ms + sumBy(schedule.steps.slice(0, firstStep), (step) => step.ms),
-  );
+  const healthyMs = sumBy(schedule.steps.slice(0, regression.firstStep), ({ ms }) => ms);
+  const stepRequests = listStepRequests(profile, schedule, healthyMs + elapsedMs);
   const streams = profile.failureRatios.map(({ latencyBound, failureRatio }) => {
     const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, latencyBound);
-    const ratio = factor === 'all' ? 1 : Math.min(1, failureRatio * factor);
-    const expected = sumBy(requests.slice(firstStep), ({ canary }) => canary * ratio);
-    const scale =
-      expected === 0 ? 1 : Math.max(0, 1 - zScore * Math.sqrt((calibration.dispersion * (1 - ratio)) / expected));
-    let evidence = NO_EVIDENCE;
-    for (const [step, { canary, stable }] of requests.entries()) {
-      const subject = { requests: canary, failures: canary * (step < firstStep ? failureRatio : ratio * scale) };
-      const reference = { requests: stable, failures: stable * failureRatio };
-      const limit = stable === 0 ? computeFailureRatioUpperLimit(evidence.reference, calibration.dispersion) : null;
-      evidence = updateEvidence(evidence, { step, subject, reference, referenceUpperLimit: limit }, settings);
-    }
-    return { latencyBound, evidence };
+    return { latencyBound, evidence: simulateEvidence(stepRequests, failureRatio, regression, settings) };
   });
-  return analyseSimulatedMetrics([{ spec, calibration, streams }], schedule)[0]?.kind === 'failed';
+  const [verdict] = analyseSimulatedMetrics([{ spec, calibration, streams }], schedule);
+  return verdict?.kind === 'failed';
 };
 
-/** Returns each version's requests in the steps that have begun by the time `until`. */
+/**
+ * Returns the canary's failure ratio over its `requests` since the regression began, `zScore` standard deviations below
+ * the mean. The failure count k is binomial, with its variance multiplied by the dispersion: phi k (1 - `meanRatio`).
+ */
+const computeRegressedRatio = (requests: readonly StepRequests[], meanRatio: number, zScore: number, phi: number) => {
+  const meanFailures = sumBy(requests, ({ canary }) => canary * meanRatio);
+  const relativeDeviation = meanFailures === 0 ? 0 : Math.sqrt((phi * (1 - meanRatio)) / meanFailures);
+  return meanRatio * Math.max(0, 1 - zScore * relativeDeviation);
+};
+
+/** Returns the evidence that the expected counts give. Rates are constant in a step, so each is one observation. */
+const simulateEvidence = (
+  stepRequests: readonly StepRequests[],
+  stableRatio: number,
+  { factor, firstStep, zScore }: Regression,
+  settings: EvidenceSettings,
+): Evidence => {
+  const meanRatio = factor === 'all' ? 1 : Math.min(1, stableRatio * factor);
+  const regressedRatio = computeRegressedRatio(stepRequests.slice(firstStep), meanRatio, zScore, settings.dispersion);
+  let evidence = NO_EVIDENCE;
+  for (const [step, { canary, stable }] of stepRequests.entries()) {
+    const subject = { requests: canary, failures: canary * (step < firstStep ? stableRatio : regressedRatio) };
+    const reference = { requests: stable, failures: stable * stableRatio };
+    // At a weight of 100%, the canary is compared with an upper limit of stable's earlier failure ratio.
+    const limit = stable === 0 ? computeFailureRatioUpperLimit(evidence.reference, settings.dispersion) : null;
+    evidence = updateEvidence(evidence, { step, subject, reference, referenceUpperLimit: limit }, settings);
+  }
+  return evidence;
+};
+
+type StepRequests = Readonly<Record<VersionRole, number>>;
+
+/** Returns each version's expected requests in each step, up to the time `until`. The trickle opens the first step. */
 const listStepRequests = ({ requestsPerSecond }: TrafficProfile, { steps, trickle }: ForecastSchedule, until: Ms) => {
+  const requests: StepRequests[] = [];
   let remainingMs = until;
-  return steps.flatMap(({ share, ms }, step) => {
+  for (const [step, { share, ms }] of steps.entries()) {
     const stepMs = Math.min(remainingMs, ms);
     remainingMs -= stepMs;
+    if (stepMs <= 0) continue;
     const trickleMs = step === 0 ? Math.min(stepMs, trickle?.ms ?? 0) : 0;
-    const canary = (requestsPerSecond * (trickleMs * (trickle?.share ?? 0) + (stepMs - trickleMs) * share)) / 1_000;
-    return stepMs <= 0 ? [] : [{ canary, stable: (requestsPerSecond * stepMs) / 1_000 - canary }];
-  });
+    const shareWeightedMs = trickleMs * (trickle?.share ?? 0) + (stepMs - trickleMs) * share;
+    const canary = (requestsPerSecond * shareWeightedMs) / 1_000;
+    requests.push({ canary, stable: (requestsPerSecond * stepMs) / 1_000 - canary });
+  }
+  return requests;
 };

@@ -49,18 +49,18 @@ export interface ErrorEvent extends LogLine {
   readonly lineCount: number;
 }
 
-/** A long line keeps its level field, because a JSON logger may write the level after the message. */
+/** Cuts a long line, and appends its level field, because a JSON logger may write the level after the message. */
 const shortenLogLine = (text: string): string =>
   text.length <= MAX_LINE_LENGTH
     ? text
     : `${text.slice(0, MAX_LINE_LENGTH)}${LEVEL_FIELD_PATTERN.exec(text)?.[0] ?? ''}`;
 
 export const splitOffTimestamp = (line: string): LogLine => {
-  const [prefix = '', seconds, fraction, zone] = TIMESTAMP_PATTERN.exec(line) ?? [];
-  return {
-    at: prefix === '' ? 0 : Math.max(0, Date.parse(`${seconds}${zone}`) + Number(fraction) * 1_000 || 0),
-    text: line.slice(prefix.length),
-  };
+  const match = TIMESTAMP_PATTERN.exec(line);
+  if (match === null) return { at: 0, text: line };
+  const [prefix, seconds, fraction, zone] = match;
+  const at = Date.parse(`${seconds}${zone}`) + Number(fraction) * 1_000;
+  return { at: Number.isNaN(at) ? 0 : Math.max(0, at), text: line.slice(prefix.length) };
 };
 
 export const parseLogLines = (log: string): readonly LogLine[] => {
@@ -73,12 +73,16 @@ export const parseLogLines = (log: string): readonly LogLine[] => {
 
 type LineKind = 'error' | 'below-error' | 'traceback' | 'exception' | 'cause' | 'indented' | 'blank' | 'plain';
 
+/** Returns a line's level as it is written, such as `error`, `WARN` or `50`. A level field wins over a bare word. */
 const findLogLevel = (text: string): string | undefined => {
   const [, firstCapture, secondCapture] = LEVEL_FIELD_PATTERN.exec(text) ?? BARE_LEVEL_PATTERN.exec(text) ?? [];
   return firstCapture ?? secondCapture;
 };
 
-/** The log level takes precedence over the message, so `level=info msg="0 ERROR"` is not an error. */
+/**
+ * Says whether a line is a message with a level, part of a stack trace, or plain text. The level takes precedence over
+ * the message, so `level=info msg="0 ERROR"` is not an error.
+ */
 const classifyLogLine = (text: string): LineKind => {
   if (text.trim() === '') return 'blank';
   if (PYTHON_TRACEBACK_PATTERN.test(text)) return 'traceback';
@@ -127,25 +131,34 @@ const startLogRecord = (line: LogLine, kind: LineKind): LogRecord => {
  */
 const MAX_GAP_BELOW_WARNING_MS: Ms = 2;
 
+/** True if a line is part of the record's stack trace, and not the start of another message. */
 const doesLineContinueRecord = (record: LogRecord, { at }: LogLine, kind: LineKind): boolean => {
   if (at - record.lastAt > MAX_TRACE_GAP_MS) return false;
   if (kind === 'indented' || kind === 'blank' || kind === 'cause') return true;
   if (record.expects === 'exception') return kind === 'exception' || kind === 'plain';
-  if (record.expects === 'nothing' || (kind !== 'exception' && kind !== 'traceback')) return false;
+  const startsTrace = kind === 'exception' || kind === 'traceback';
+  if (record.expects === 'nothing' || !startsTrace) return false;
   return record.isError || at - record.lastAt <= MAX_GAP_BELOW_WARNING_MS;
 };
 
+/** Adds a line of a stack trace to its record, and notes which part of the trace may follow. */
 const addLineToRecord = (record: LogRecord, { at, text }: LogLine, kind: LineKind): void => {
   record.lines += 1;
   record.lastAt = at;
   if (kind === 'traceback') record.expects = 'exception';
+  // Java's `Caused by:` names the exception in the same line. Python's sentence is followed by another traceback.
   else if (kind === 'cause') record.expects = text.startsWith('Caused by') ? 'nothing' : 'trace';
   else if (kind === 'exception' || kind === 'plain') {
+    // A plain line only gets here after Python's frames, where it is an exception such as `KeyboardInterrupt`.
     record.exception = text;
     record.expects = 'nothing';
   }
 };
 
+/**
+ * Returns the log's errors, each with its stack trace as one event. An event's text is its first line and the exception
+ * that follows it, as in `ERROR Payment failed … ValueError: no card`.
+ */
 export const findErrorEvents = (lines: readonly LogLine[]): readonly ErrorEvent[] => {
   const records: LogRecord[] = [];
   for (const line of lines) {

@@ -23,14 +23,15 @@ const NESTED_KEY_PATTERN =
 const WRAPPER_KEYS = ['meta', 'context', 'fields', 'extra', 'attributes', 'properties'];
 const MAX_DEPTH = 4;
 
+/** Flattens a JSON object into `fields`. The first value of a key wins, and an array stands for its first item. */
 const collectFields = (object: unknown, prefix: string, depth: number, fields: Map<string, string>): void => {
+  if (depth > MAX_DEPTH) return;
   for (const [name, entry] of Object.entries(asRecord(object))) {
     const key = prefix + normaliseKey(name);
     const value: unknown = Array.isArray(entry) ? entry[0] : entry;
-    if (typeof value !== 'object') {
-      if (!fields.has(key)) fields.set(key, String(value));
-    } else if (depth < MAX_DEPTH && WRAPPER_KEYS.includes(key)) collectFields(value, '', depth + 1, fields);
-    else if (depth < MAX_DEPTH && NESTED_KEY_PATTERN.test(key)) collectFields(value, key, depth + 1, fields);
+    if (typeof value !== 'object') fields.set(key, fields.get(key) ?? String(value));
+    else if (WRAPPER_KEYS.includes(key)) collectFields(value, '', depth + 1, fields);
+    else if (NESTED_KEY_PATTERN.test(key)) collectFields(value, key, depth + 1, fields);
   }
 };
 
@@ -39,10 +40,13 @@ const LOGFMT_TOKEN_PATTERN = /([^\s="]+)(?:=("(?:[^"\\]|\\.)*"?|\S*))?/g;
 /** Returns null if a key is repeated, because an unquoted value from a client may then have added one. */
 const parseLogfmtFields = (text: string): LogFields | null => {
   const fields = new Map<string, string>();
-  for (const { 1: name = '', 2: value, index } of text.matchAll(LOGFMT_TOKEN_PATTERN)) {
+  for (const match of text.matchAll(LOGFMT_TOKEN_PATTERN)) {
+    const [, name = '', value] = match;
     if (value === undefined) continue;
+    const isFirstField = fields.size === 0;
+    if (isFirstField && !isLoggerPrefix(text.slice(0, match.index))) return null;
     const key = normaliseKey(name);
-    if (fields.has(key) || (fields.size === 0 && !isLoggerPrefix(text.slice(0, index)))) return null;
+    if (fields.has(key)) return null;
     fields.set(key, value.startsWith('"') ? value.slice(1, -1) : value);
   }
   return fields;
@@ -50,10 +54,12 @@ const parseLogfmtFields = (text: string): LogFields | null => {
 
 const MAX_JSON_PREFIX_LENGTH = 200;
 
-/** Returns null if the line is neither JSON nor logfmt. Rails and zap's console encoder put a prefix before the JSON. */
+/** Returns null for a line that is neither JSON nor logfmt. Rails and zap's console encoder put a prefix first. */
 export const parseLogFields = (text: string): LogFields | null => {
   const start = text.slice(0, MAX_JSON_PREFIX_LENGTH).indexOf('{"');
-  if (start < 0 || !text.endsWith('}')) return /method=/i.test(text) ? parseLogfmtFields(text) : null;
+  const isJson = start >= 0 && text.endsWith('}');
+  // Any text with a `=` would parse as logfmt, so only a line that names a method is tried.
+  if (!isJson) return /method=/i.test(text) ? parseLogfmtFields(text) : null;
   if (!isLoggerPrefix(text.slice(0, start))) return null;
   const fields = new Map<string, string>();
   collectFields(parseJson(text.slice(start)), '', 0, fields);
@@ -116,11 +122,12 @@ const namesOutgoingLogger = (fields: LogFields, keys: readonly string[]): boolea
   keys.some((key) => OUTGOING_LOGGER_PATTERN.test(fields.get(key) ?? ''));
 
 /**
- * A line that names its client needs a clear sign. gin-contrib/zap logs a failed request with the handler's error as the
- * message, such as "failed to fetch user".
+ * True if a line describes a call that the app made, and not a request that it served. If the line names its client,
+ * vague signs do not count: gin-contrib/zap logs a failed request with a message such as "failed to fetch user".
  */
 const isOutgoingCall = (fields: LogFields): boolean => {
   const message = findLogMessage(fields);
+  // Istio names the cluster of an outgoing call `outbound|PORT|SUBSET|HOST`.
   if (fields.get('upstreamcluster')?.startsWith('outbound|')) return true;
   if (namesOutgoingLogger(fields, LOGGER_KEYS) || /^(?:outgoing|outbound|egress)\b/i.test(message)) return true;
   if (findField(fields, CLIENT_KEYS) !== undefined) return false;
@@ -130,8 +137,10 @@ const isOutgoingCall = (fields: LogFields): boolean => {
 const DURATION_KEY_PATTERN =
   /^(?:http)?(?:req|res|request|response|event)?(?:duration|latency|elapsed|took|time|timetaken)(?:in)?(?<unit>ns|us|ms|s|millis|milliseconds|sec|secs|seconds|human)?$/;
 
+type Unit = keyof typeof SECONDS_PER_UNIT;
+
 /** Returns the unit of a number whose key does not name one, if the line is from a logger with a fixed unit. */
-const findKnownUnit = (fields: LogFields, key: string, value: string): keyof typeof SECONDS_PER_UNIT | null => {
+const findKnownUnit = (fields: LogFields, key: string, value: string): Unit | null => {
   const has = (...keys: readonly string[]): boolean => keys.every((other) => fields.has(other));
   const isWhole = /^\d+$/.test(value);
   switch (key) {
@@ -161,44 +170,65 @@ const findKnownUnit = (fields: LogFields, key: string, value: string): keyof typ
 
 const NGINX_KEYS = listKeys('body_bytes_sent http_user_agent remote_addr request_uri upstream_response_time');
 
-const toUnit = (word: string): keyof typeof SECONDS_PER_UNIT => {
-  if (word.startsWith('m')) return 'ms';
-  return word === 'ns' || word === 'us' ? word : 's';
+/** Returns the unit of a bare number, from the end of its key or else from its logger. Returns null if it has none. */
+const findUnitOfNumber = (fields: LogFields, key: string, value: string, unitInKey?: string): Unit | null => {
+  if (unitInKey === undefined) return findKnownUnit(fields, key, value);
+  // A field such as `time_ms` is usually a timestamp. Echo's `latency_human` has its unit in the value.
+  if (key === `time${unitInKey}` || unitInKey === 'human') return null;
+  if (unitInKey.startsWith('m')) return 'ms';
+  return unitInKey === 'ns' || unitInKey === 'us' ? unitInKey : 's';
 };
 
+const NUMBER_PATTERN = /^\d{1,15}(?:\.\d+)?(?:e-\d+)?$/;
+/** No request takes a day. A larger number is a timestamp, as in `event_time_ms`. */
+const MAX_DURATION_SECONDS = 24 * 3_600;
+
+/** Returns the duration in seconds, from the first field whose unit is known from its value, key or logger. */
 const findDuration = (fields: LogFields): number | null => {
   for (const [key, value] of fields) {
     const match = DURATION_KEY_PATTERN.exec(key);
     if (match === null) continue;
     const seconds = parseDurationWithUnit(value);
     if (seconds !== null) return seconds;
-    const { unit: word } = match.groups ?? {};
-    // A field such as `time_ms` is usually a timestamp.
-    if (!/^\d{1,15}(?:\.\d+)?(?:e-\d+)?$/.test(value) || word === 'human' || key === `time${word}`) continue;
-    const unit = word === undefined ? findKnownUnit(fields, key, value) : toUnit(word);
-    if (unit !== null) return Number(value) * SECONDS_PER_UNIT[unit];
+    const unit = NUMBER_PATTERN.test(value) ? findUnitOfNumber(fields, key, value, match.groups?.['unit']) : null;
+    if (unit === null) continue;
+    const duration = Number(value) * SECONDS_PER_UNIT[unit];
+    if (duration <= MAX_DURATION_SECONDS) return duration;
   }
   return null;
 };
 
 const findStatus = (fields: LogFields): number | null => {
-  // pino-http logs the status that it would have sent. Envoy logs 0 if it sent none.
+  // If the client gave up, pino-http logs the status that it would have sent, and Envoy logs 0.
   if (fields.get('msg') === 'request aborted' || (fields.get('responsecode') === '0' && fields.has('responseflags')))
     return STATUS_CLIENT_GAVE_UP;
   const code = STATUS_KEYS.map((key) => fields.get(key) ?? '').find((value) => /^[1-5]\d\d$/.test(value));
   return code === undefined ? null : Number(code);
 };
 
-/** `startedPath` is the path from an earlier line of the same request, as Fastify logs it. */
+/**
+ * Identifies a line's logger by the keys that it uses. An error handler's line has other keys than the access log's
+ * line for the same request.
+ */
+const identifyFormat = (fields: LogFields): string => {
+  const statusKeyIndex = STATUS_KEYS.findIndex((key) => fields.has(key));
+  const pathKeyIndex = PATH_KEYS.findIndex((key) => fields.has(key));
+  // The pattern also matches `time`, which is the line's timestamp.
+  const hasDuration = fields.keys().some((key) => key !== 'time' && DURATION_KEY_PATTERN.test(key));
+  return `fields ${statusKeyIndex},${pathKeyIndex} ${hasDuration}`;
+};
+
+/**
+ * Returns the incoming request that a line's fields describe, or null. `startedPath` is the path from an earlier line
+ * of the same request, as Fastify logs it.
+ */
 export const parseFieldsRequest = (fields: LogFields, startedPath: string | null): RequestLine | null => {
   const status = findStatus(fields);
   if (status === null || isOutgoingCall(fields)) return null;
   const path = findRequestPath(fields) ?? startedPath;
-  if (path === null && !(fields.has('reqid') && fields.has('responsetime'))) return null;
-  const seconds = findDuration(fields);
-  // An error handler's line has other keys than the access log's line for the same request.
-  const keys = [STATUS_KEYS, PATH_KEYS].map((list) => list.findIndex((key) => fields.has(key)));
-  const isTimed = fields.keys().some((key) => key !== 'time' && DURATION_KEY_PATTERN.test(key));
+  // Fastify's response line has no path. It is still a request if the line that started it was not read.
+  const isFastifyResponse = fields.has('reqid') && fields.has('responsetime');
+  if (path === null && !isFastifyResponse) return null;
   const userAgent = findField(fields, USER_AGENT_KEYS) ?? null;
-  return { format: `fields ${keys.join()} ${isTimed}`, status, path, userAgent, seconds };
+  return { format: identifyFormat(fields), status, path, userAgent, seconds: findDuration(fields) };
 };

@@ -38,14 +38,20 @@ const DURATION_PATTERN = /[ =(]((?:\d{1,4}m)?\d{1,15}(?:\.\d{1,20})? ?[nuµμm]?
 /** The closing quote is optional, so that an unclosed field is scanned only once. */
 const QUOTED_FIELD_PATTERN = /"(?:[^"\\]|\\.)*"?/g;
 
-/** A number without a unit is not used. It could be Apache's microseconds, nginx's seconds, or a size. */
+/**
+ * Returns the duration in seconds from the fields after the status, or null if they have none. A number without a unit
+ * is used only in Puma's and nginx's known forms. Any other could be Apache's microseconds, seconds, or a size.
+ */
 const findTrailingDuration = (fields: string): number | null => {
   const unquoted = fields.replace(QUOTED_FIELD_PATTERN, '""');
   const seconds = PUMA_FIELDS_PATTERN.exec(fields)?.[1] ?? NGINX_TIME_PATTERN.exec(unquoted)?.[1];
   return seconds === undefined ? parseDurationWithUnit(DURATION_PATTERN.exec(unquoted)?.[1] ?? '') : Number(seconds);
 };
 
-/** A client library such as urllib3 quotes its requests too, but after the URL of the server. */
+/**
+ * True if the text before a quoted request is that of a server's access log. A client library such as urllib3 quotes
+ * its requests too, but after the URL of the server.
+ */
 const isServerPrefix = (prefix: string, request: string): boolean => {
   const end = COMMON_PREFIX_PATTERN.exec(prefix) ?? UVICORN_PREFIX_PATTERN.exec(prefix);
   if (end !== null) return isLoggerPrefix(prefix.slice(0, end.index));
@@ -53,6 +59,15 @@ const isServerPrefix = (prefix: string, request: string): boolean => {
   return request.includes('" from ') && isLoggerPrefix(prefix);
 };
 
+/**
+ * The user agent's place among the quoted fields after the status. The combined format has it after the referrer, and
+ * Envoy as the fourth from the end:
+ * https://www.envoyproxy.io/docs/envoy/latest/configuration/observability/access_log/usage
+ */
+const USER_AGENT_INDEX = { combined: 1, envoy: -4 } as const;
+const MAX_QUOTED_FIELDS = 9;
+
+/** Parses the formats that quote the request line, as in `10.0.0.1 - - [TIME] "GET /cart HTTP/1.1" 200 512`. */
 const parseQuotedRequest = (text: string): RequestLine | null => {
   const start = REQUEST_START_PATTERN.exec(text.slice(0, MAX_PREFIX_LENGTH))?.index;
   if (start === undefined) return null;
@@ -61,17 +76,20 @@ const parseQuotedRequest = (text: string): RequestLine | null => {
   if (request === undefined || !isServerPrefix(text.slice(0, start), request)) return null;
   const fields = rest.slice(request.length);
   if (SECOND_STATUS_PATTERN.test(fields)) return null;
-  const quotedFields = fields.match(QUOTED_FIELD_PATTERN) ?? [];
-  // https://www.envoyproxy.io/docs/envoy/latest/configuration/observability/access_log/usage
+
   const envoyMs = ENVOY_FIELDS_PATTERN.exec(fields)?.[1];
-  if (code === '0' && envoyMs === undefined) return null;
-  const userAgent = quotedFields.at(envoyMs === undefined ? 1 : -4);
+  const isEnvoy = envoyMs !== undefined;
+  // Only Envoy logs the status 0, if it sent no response.
+  if (code === '0' && !isEnvoy) return null;
+  const quotedFields = fields.match(QUOTED_FIELD_PATTERN) ?? [];
+  const quotedUserAgent = quotedFields.at(isEnvoy ? USER_AGENT_INDEX.envoy : USER_AGENT_INDEX.combined);
   return {
-    format: `quoted ${Math.min(quotedFields.length, 9)}`,
-    status: Number(code) || STATUS_CLIENT_GAVE_UP,
+    // The number of quoted fields tells two loggers apart.
+    format: `quoted ${Math.min(quotedFields.length, MAX_QUOTED_FIELDS)}`,
+    status: code === '0' ? STATUS_CLIENT_GAVE_UP : Number(code),
     path: extractPath(target),
-    userAgent: userAgent?.slice(1, -1) ?? null,
-    seconds: envoyMs === undefined ? findTrailingDuration(fields) : Number(envoyMs) / 1_000,
+    userAgent: quotedUserAgent?.slice(1, -1) ?? null,
+    seconds: isEnvoy ? Number(envoyMs) / 1_000 : findTrailingDuration(fields),
   };
 };
 
@@ -89,11 +107,13 @@ const UNQUOTED_FORMATS = {
   fpm: /^\S+ - \S* \d\d\/\w{3}\/\d{4}:[\d:]{8} [+-]\d{4} "[A-Z]+ (?<target>.*)" (?<code>[1-5]\d\d)(?: [^ "]+ (?<ms>[\d.]+) \d+ [\d.]+%)?$/,
 } as const;
 
+/** Returns the request that a line of plain text describes, or null if it has none of the known formats. */
 export const parseTextRequest = (text: string): RequestLine | null => {
   for (const [format, pattern] of Object.entries(UNQUOTED_FORMATS)) {
-    const { target = '', code, ms, duration = `${ms}ms` } = pattern.exec(text)?.groups ?? {};
+    const { target = '', code, ms, duration = '' } = pattern.exec(text)?.groups ?? {};
     if (code === undefined) continue;
-    const seconds = parseDurationWithUnit(duration);
+    // php-fpm logs bare milliseconds or nothing, and the others a duration with its unit.
+    const seconds = parseDurationWithUnit(ms === undefined ? duration : `${ms}ms`);
     return { format, status: Number(code), path: extractPath(target), userAgent: null, seconds };
   }
   return parseQuotedRequest(text);

@@ -29,7 +29,10 @@ const keepFirstKillPerContainer = (kills: readonly OomKill[]): OomKill[] =>
     .filter(({ container }, index) => kills.findIndex((kill) => kill.container === container) === index)
     .slice(0, MAX_OOM_KILLED_CONTAINERS);
 
-/** Adds the OOM kills that a poll shows. They are saved, because a pod's status keeps only its last termination. */
+/**
+ * Adds the OOM kills that a poll shows. They are saved, because a pod's status keeps only its last termination. A
+ * canary pod that is older than the rollout may run an earlier release, so only its kills since the first step count.
+ */
 export const recordOomKills = (
   state: PodsState,
   podsByVersion: Readonly<Record<VersionRole, readonly PodHealth[]>>,
@@ -40,7 +43,8 @@ export const recordOomKills = (
     stable.push(...oomKills.filter(({ at }) => at >= startedAt - STABLE_OOM_WINDOW_MS));
   const canary = [...(state.oomKills?.canary ?? [])];
   for (const { oomKills, createdAt } of podsByVersion.canary) {
-    if (createdAt >= truncateToSecond(startedAt)) canary.push(...oomKills);
+    const isPodOfThisRollout = createdAt >= truncateToSecond(startedAt);
+    if (isPodOfThisRollout) canary.push(...oomKills);
     else if (firstStepAt !== null) canary.push(...oomKills.filter(({ at }) => at >= truncateToSecond(firstStepAt)));
   }
   if (stable.length + canary.length === 0) return state;

@@ -1,12 +1,11 @@
-import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { PodHealth } from '../../../base/model/pod-health.ts';
 import type { PodFailureCounts, PodsState, TrackedPod } from '../../../base/model/pods-state.ts';
 import { formatCount } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { buildSimpleSettings, computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
-import { formatEvidenceScore } from '../comparison/verdict-text.ts';
+import { formatEvidenceScore } from '../questions/verdict-text.ts';
 import { DEFAULT_TOLERANCE } from '../service/overdispersion-estimate.ts';
+import { buildSimpleSettings, computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../statistics/evidence.ts';
 import { describeOomKill, findCanaryOnlyOomKill } from './oom-kills.ts';
 
 const POD_TEST_SETTINGS = buildSimpleSettings(DEFAULT_TOLERANCE);
@@ -33,71 +32,82 @@ export const INITIAL_PODS_STATE: PodsState = {
 
 const countPodFailures = ({ restarts, readinessFailures }: PodFailureCounts): number => restarts + readinessFailures;
 
+/** Returns the restarts since the last poll. Containers of one pod that restart together count as one event. */
+const countNewRestarts = (previous: TrackedPod, pod: PodHealth) => {
+  const increases = pod.containerRestarts.map((count, index) => count - (previous.containerRestarts[index] ?? count));
+  const newRestarts = Math.max(0, ...increases);
+  return { newRestarts, terminationReason: pod.terminationReasons[increases.indexOf(newRestarts)] ?? '' };
+};
+
+/**
+ * Returns the change in a pod's readiness failures since the last poll, and whether the pod is now unready with a
+ * failure counted for that. A crash first shows as an unready pod and later as a restart. The restart then takes the
+ * readiness failure back, so that the crash counts only once.
+ */
+const trackReadiness = (previous: TrackedPod, pod: PodHealth, hasRestarted: boolean) => {
+  if (hasRestarted) return { failureChange: previous.isCountedUnready ? -1 : 0, isCountedUnready: false };
+  // A new transition time reveals that the pod was unready between two polls.
+  const hasStayedReady = pod.isReady && pod.readinessChangedAt === previous.readinessChangedAt;
+  if (previous.isReady && !hasStayedReady) return { failureChange: 1, isCountedUnready: !pod.isReady };
+  return { failureChange: 0, isCountedUnready: previous.isCountedUnready && !pod.isReady };
+};
+
 /**
  * Counts the restarts and readiness failures of a version's pods. A pod is only tracked once it has been ready, because
  * many healthy pods restart while they wait for a sidecar or a database.
  */
 const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHealth[]): PodFailureCounts => {
-  const trackedPods = new Map(before.pods.map((pod) => [pod.name, pod]));
+  const previousByName = new Map(before.pods.map((pod) => [pod.name, pod]));
   const pods: TrackedPod[] = [];
   let { restarts, readinessFailures, lastTerminationReason } = before;
-  for (const { terminationReasons, createdAt: _createdAt, oomKills: _oomKills, ...pod } of observedPods) {
-    const previous = trackedPods.get(pod.name);
+  for (const observed of observedPods) {
+    // These three fields are not saved.
+    const { terminationReasons: _reasons, createdAt: _createdAt, oomKills: _oomKills, ...pod } = observed;
+    const previous = previousByName.get(pod.name);
     if (previous === undefined) {
       if (pod.isReady) pods.push({ ...pod, restartsSinceReady: 0, isCountedUnready: false });
       continue;
     }
-    // Containers of one pod that restart together count as one event.
-    const restartIncreases = pod.containerRestarts.map(
-      (count, index) => count - (previous.containerRestarts[index] ?? count),
-    );
-    const newRestarts = Math.max(0, ...restartIncreases);
-    const hasBecomeUnready =
-      newRestarts === 0 && previous.isReady && (!pod.isReady || pod.readinessChangedAt !== previous.readinessChangedAt);
-    // A crash first shows as an unready pod and later as a restart, so it must be counted only once.
-    readinessFailures += Number(hasBecomeUnready) - Number(newRestarts > 0 && previous.isCountedUnready);
+    const { newRestarts, terminationReason } = countNewRestarts(previous, observed);
+    const { failureChange, isCountedUnready } = trackReadiness(previous, observed, newRestarts > 0);
     restarts += newRestarts;
-    if (newRestarts > 0) lastTerminationReason = terminationReasons[restartIncreases.indexOf(newRestarts)] ?? '';
-    pods.push({
-      ...pod,
-      restartsSinceReady: previous.restartsSinceReady + newRestarts,
-      isCountedUnready: !pod.isReady && newRestarts === 0 && (hasBecomeUnready || previous.isCountedUnready),
-    });
+    readinessFailures += failureChange;
+    if (newRestarts > 0) lastTerminationReason = terminationReason;
+    pods.push({ ...pod, restartsSinceReady: previous.restartsSinceReady + newRestarts, isCountedUnready });
   }
   return { pods, restarts, readinessFailures, lastTerminationReason };
 };
 
 /**
  * Adds one poll of both versions' pod restarts and readiness failures to the evidence. The canary's expected share of
- * them is the larger of its pod share and its traffic share (`share`, from 0 to 1). This is because some pod failures
- * scale with the pod count, and others with traffic.
+ * them is the larger of its pod share and its traffic share (from 0 to 1). This is because some pod failures scale with
+ * the pod count, and others with traffic.
  */
 export const updatePodHealthEvidence = (
   state: PodsState,
   podsByVersion: Readonly<Record<VersionRole, readonly PodHealth[]>>,
-  share: number,
+  trafficShare: number,
   at: Ms,
 ): PodsState => {
   const stable = trackPodFailures(state.stable, podsByVersion.stable);
   const canary = trackPodFailures(state.canary, podsByVersion.canary);
-  const [canaryPodCount, stablePodCount] = [state.canary.pods.length, state.stable.pods.length];
-  const canaryShare = Math.max(share, canaryPodCount / Math.max(1, canaryPodCount + stablePodCount));
-  const countNew = (part: number, before: PodFailureCounts, after: PodFailureCounts): RequestCounts => ({
-    requests: part * NOMINAL_REQUEST_COUNT,
-    failures: countPodFailures(after) - countPodFailures(before),
-  });
-  const [subject, reference] = [
-    countNew(canaryShare, state.canary, canary),
-    countNew(1 - canaryShare, state.stable, stable),
-  ];
-  let { evidence } = state;
-  if (subject.failures + reference.failures > 0)
-    evidence = updateEvidence(evidence, { step: 0, subject, reference }, POD_TEST_SETTINGS);
-  return { ...state, at, needsRead: false, stable, canary, evidence };
+  const updated = { ...state, at, needsRead: false, stable, canary };
+  const newCanaryFailures = countPodFailures(canary) - countPodFailures(state.canary);
+  const newStableFailures = countPodFailures(stable) - countPodFailures(state.stable);
+  if (newCanaryFailures + newStableFailures <= 0) return updated;
+
+  // Only pods that the previous poll tracked can have new failures, so there is at least one, and they give the share.
+  const podShare = state.canary.pods.length / (state.canary.pods.length + state.stable.pods.length);
+  const canaryShare = Math.max(trafficShare, podShare);
+  const subject = { requests: canaryShare * NOMINAL_REQUEST_COUNT, failures: newCanaryFailures };
+  const reference = { requests: (1 - canaryShare) * NOMINAL_REQUEST_COUNT, failures: newStableFailures };
+  // The pod test treats the whole rollout as one step.
+  return { ...updated, evidence: updateEvidence(state.evidence, { step: 0, subject, reference }, POD_TEST_SETTINGS) };
 };
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
 
+/** Returns a text such as `restarted 2 times (last: OOMKilled) and became unready once`, or `stayed up`. */
 const describeRestartsAndUnreadiness = (counts: PodFailureCounts): string => {
   const { restarts, readinessFailures, lastTerminationReason } = counts;
   const lastEnd = lastTerminationReason === '' ? '' : ` (last: ${lastTerminationReason})`;
@@ -116,7 +126,10 @@ export const describePodFailures = ({ canary, stable }: PodsState): string | nul
     ? null
     : `canary pods ${describeRestartsAndUnreadiness(canary)}, stable pods ${describeRestartsAndUnreadiness(stable)}`;
 
-/** Explains why the canary's OOM kill, restarts or unreadiness require a rollback. Returns null if they do not. */
+/**
+ * Explains why the canary's pods require a rollback, or returns null. An OOM kill that stable lacks is enough. Other
+ * restarts and unreadiness must number `minFailures`, and be a crash loop or reach the rollback threshold.
+ */
 export const findPodFailure = (
   state: PodsState,
   { rollbackOdds, minFailures }: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures'>,

@@ -1,5 +1,8 @@
 import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { getMetricCalibration } from '../counting/calibration.ts';
 import { estimateDispersion, MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 
 /** Returns the calibration with the dispersion factor (phi) that was learned during the rollout, if there is one. */
@@ -34,26 +37,28 @@ const MIN_SEVERE_RATE_MULTIPLE = 3;
 /**
  * Returns the evidence without its allowance for failure bursts if the failures are severe, and null otherwise. Until
  * the size of bursts is known, an assumed size weakens the evidence. Only further requests can confirm that size, so a
- * step must not pass because of it alone.
+ * step must not pass because of it alone. A stream without `overdispersion` got its burst size from stable's history,
+ * and assumes none.
  */
 export const findEvidenceWithoutBurstAllowance = (
   { overdispersion, evidence }: EvidenceStream,
   calibration: Calibration,
 ): Evidence | null => {
+  if (overdispersion === undefined) return null;
   const { subject, reference } = evidence;
-  const ratio = subject.failures / Math.max(1, subject.requests);
-  const isSevere =
-    ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
   // Failures that a single burst explains do not delay the next step. At 10 requests/s, waiting for them would delay 4
   // of 100 good releases (test/bench/analysis, G5).
-  return overdispersion !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
-    ? rescaleEvidence(evidence, overdispersion.dispersion / calibration.dispersion)
-    : null;
+  if (subject.failures <= MAX_ASSUMED_BURST_SIZE) return null;
+  const ratio = subject.failures / subject.requests;
+  const maxReferenceFailures = (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
+  const isSevere = ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= maxReferenceFailures;
+  // The calibration's phi comes from the history alone, so rescaling to it removes all that the rollout has added.
+  return isSevere ? rescaleEvidence(evidence, overdispersion.dispersion / calibration.dispersion) : null;
 };
 
-/** Changing phi rescales every log-likelihood ratio by the same factor, because each is a sum divided by phi. */
-const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
-  const scaleLogs = (logs: readonly number[]): readonly number[] => logs.map((log) => log * factor);
+/** Converts evidence to a new phi. Each log ratio is a sum divided by phi. The counts do not depend on phi. */
+const rescaleEvidence = (evidence: Evidence, oldOverNewPhi: number): Evidence => {
+  const scaleLogs = (logs: readonly number[]): readonly number[] => logs.map((log) => log * oldOverNewPhi);
   return {
     ...evidence,
     starts: evidence.starts.map((start) => ({ ...start, logRatios: scaleLogs(start.logRatios) })),
@@ -61,4 +66,10 @@ const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
     floorLogRatios: scaleLogs(evidence.floorLogRatios),
     upperBoundLogRatios: scaleLogs(evidence.upperBoundLogRatios),
   };
+};
+
+/** Returns the burst size that a metric's first stream has learned so far, or else the one from stable's history. */
+export const getCurrentDispersion = ({ plan }: Rollout, { name, streams: [stream] }: MetricState): number => {
+  const calibration = getMetricCalibration(plan.analysis, name);
+  return stream === undefined ? calibration.dispersion : withLearnedDispersion(calibration, stream).dispersion;
 };

@@ -2,9 +2,8 @@ import type { DispersionSums, RequestCounts } from '../../../base/model/evidence
 import type { Calibration } from '../../../base/model/plan.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { sumRequestCounts } from '../comparison/evidence.ts';
-import type { PodInterval } from './history.ts';
-import { groupByPod } from './history.ts';
+import { groupByPod, type PodInterval } from '../counting/intervals.ts';
+import { sumRequestCounts } from '../statistics/evidence.ts';
 import { computeMedianScrapeInterval, withoutIncidents } from './incidents.ts';
 
 /** The canary may fail this many times as often as stable, unless stable's pods differ from each other. */
@@ -21,9 +20,7 @@ const BLOCK_LENGTHS_MS = [5_000, 30_000, 60_000] as const;
  */
 const MIN_STANDARD_ERRORS = 3;
 const MIN_RELATIVE_INCREASE = 0.05;
-/**
- * To reveal bursts of failures, this many consecutive time windows of stable's history are compared with each other.
- */
+/** To reveal bursts, this many consecutive time windows of stable's history are compared with each other. */
 const NEIGHBOUR_BLOCK_COUNT = 6;
 /**
  * A burst size that is estimated from neighbouring time windows must be significant by this many standard errors. The
@@ -61,48 +58,62 @@ export const estimateDispersionAndTolerance = (
   history: readonly PodInterval[],
   canaryPods: number,
 ): Pick<Calibration, 'dispersion' | 'tolerance'> => {
-  const intervals = withoutIncidents(history);
-  const blocks = groupCountsForEachWindowLength(intervals);
-  const [shortestBlocks = []] = blocks;
-  const neighbours = groupNeighbouringTimeWindows(shortestBlocks);
+  const blocksByLength = cutIntoBlocksOfEachLength(withoutIncidents(history));
+  const [shortestBlocks = []] = blocksByLength;
+  const neighbours = groupNeighbouringBlocks(shortestBlocks);
   const phiOverTime = selectSignificantDispersion([neighbours], MIN_NEIGHBOUR_STANDARD_ERRORS);
   if (!canCompareFailuresByPod(shortestBlocks)) return { dispersion: phiOverTime, tolerance: DEFAULT_TOLERANCE };
-  const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
-  if (podEffects === null)
-    return { dispersion: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: DEFAULT_TOLERANCE };
-  // Lasting differences between stable's pods widen the canary's tolerance. They are factored out here, so that they do
-  // not also inflate the dispersion factor (phi).
-  const { relativeFailureRatios: ratios, standardDeviation } = podEffects;
-  const adjust = (cell: PodBlockCounts) => ({ ...cell, requests: cell.requests * (ratios.get(cell.pod) ?? 1) });
-  const phiByPod = selectSignificantDispersion(blocks.map((groups) => groups.map((group) => group.map(adjust))));
-  const widened = 1 + 2 * standardDeviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / ratios.size);
-  const tolerance = Math.min(MAX_TOLERANCE, Math.max(DEFAULT_TOLERANCE, widened));
-  return { dispersion: Math.max(phiOverTime, phiByPod), tolerance };
+
+  // Lasting differences between stable's pods widen the canary's tolerance. They are factored out of the blocks, so
+  // that they do not also inflate phi. Finding them takes a first estimate of phi, or bursts would pass for them.
+  const preliminaryPhi = selectSignificantDispersion([shortestBlocks]);
+  const podEffects = estimateLastingPodDifferences(shortestBlocks, preliminaryPhi);
+  const phiByPod = selectSignificantDispersion(blocksByLength.map((blocks) => withoutPodEffects(blocks, podEffects)));
+  return { dispersion: Math.max(phiOverTime, phiByPod), tolerance: computeTolerance(podEffects, canaryPods) };
+};
+
+/** Weights each pod's requests by its usual failure ratio, so that its usual failures are the expected ones. */
+const withoutPodEffects = (blocks: readonly CellGroup[], effects: PodEffects | null): readonly CellGroup[] => {
+  if (effects === null) return blocks;
+  const getRatio = (pod: string): number => effects.relativeFailureRatios.get(pod) ?? 1;
+  return blocks.map((block) => block.map((cell) => ({ ...cell, requests: cell.requests * getRatio(cell.pod) })));
+};
+
+/**
+ * Returns how many times as often as stable the canary may fail. Each version's pods are taken as a random sample, and
+ * two standard errors of the difference between two sample means are allowed. Two pods each that vary by 20% give 1.4.
+ */
+const computeTolerance = (effects: PodEffects | null, canaryPods: number): number => {
+  if (effects === null) return DEFAULT_TOLERANCE;
+  const stablePods = effects.relativeFailureRatios.size;
+  const standardError = effects.standardDeviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / stablePods);
+  return Math.min(MAX_TOLERANCE, Math.max(DEFAULT_TOLERANCE, 1 + 2 * standardError));
 };
 
 /**
  * Estimates the dispersion factor (phi) from how the failures of all pods together vary over time. Incidents are not
  * removed first, because the failures of one client's sticky session look like an incident and must be measured.
  */
-export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number =>
-  selectSignificantDispersion(groupCountsForEachWindowLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
+export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number => {
+  const asOneGroup = (blocks: readonly CellGroup[]): readonly CellGroup[] => [blocks.map(mergePodCounts)];
+  return selectSignificantDispersion(cutIntoBlocksOfEachLength(intervals).map(asOneGroup));
+};
 
 const mergePodCounts = (group: CellGroup): PodBlockCounts => ({ pod: '', ...sumRequestCounts(group) });
 
 // --- Time blocks ------------------------------------------------------------------
 
-const groupCountsForEachWindowLength = (intervals: readonly PodInterval[]): readonly (readonly CellGroup[])[] => {
+/** Returns the history's blocks once for each length, shortest first. No block is shorter than a scrape interval. */
+const cutIntoBlocksOfEachLength = (intervals: readonly PodInterval[]): readonly (readonly CellGroup[])[] => {
   const scrapeMs = computeMedianScrapeInterval(intervals);
-  return [...new Set(BLOCK_LENGTHS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) =>
-    groupPodCountsByTimeWindow(intervals, ms),
-  );
+  return [...new Set(BLOCK_LENGTHS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) => cutIntoBlocks(intervals, ms));
 };
 
 /**
  * Groups each pod's counts into time windows of length `ms`. A scrape interval belongs to the window that contains its
- * midpoint, and is skipped if it is longer than two windows.
+ * midpoint. It is skipped if it is longer than two windows, because most of its counts then belong to other windows.
  */
-const groupPodCountsByTimeWindow = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
+const cutIntoBlocks = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
   const usable = intervals.filter(({ from, to, requests }) => requests > 0 && to - from <= 2 * ms);
   const blocks = [...Map.groupBy(usable, ({ from, to }) => Math.floor((from + to) / 2 / ms))].sort(([a], [b]) => a - b);
   return blocks.map(([, block]) =>
@@ -111,10 +122,10 @@ const groupPodCountsByTimeWindow = (intervals: readonly PodInterval[], ms: Ms): 
 };
 
 /**
- * Groups neighbouring time windows for comparison. Comparing neighbours reveals bursts of failures, but is hardly
- * affected by a slow or lasting change of the error rate.
+ * Returns groups of consecutive blocks, in which each cell is one block's sum over all pods. Comparing neighbours
+ * reveals bursts of failures, but is hardly affected by a slow or lasting change of the error rate.
  */
-const groupNeighbouringTimeWindows = (groups: readonly CellGroup[]): readonly CellGroup[] => [
+const groupNeighbouringBlocks = (groups: readonly CellGroup[]): readonly CellGroup[] => [
   ...Map.groupBy(groups.map(mergePodCounts), (_, index) => Math.floor(index / NEIGHBOUR_BLOCK_COUNT)).values(),
 ];
 
@@ -126,65 +137,69 @@ const canCompareFailuresByPod = (groups: readonly CellGroup[]): boolean => {
 
 // --- Dispersion estimates ---------------------------------------------------------
 
-interface DispersionEstimate {
+export interface DispersionEstimate {
   /** The variance of how failures are split, as a multiple of the variance expected by chance. */
   readonly value: number;
-  /** The standard error of the dispersion estimate under the null hypothesis of independent failures. */
+  /** The standard error if failures are independent, so that phi is 1. For another phi, it serves as a relative one. */
   readonly standardError: number;
 }
 
 /**
- * Selects the dispersion factor (phi) from estimates over increasingly long time windows. Longer windows give noisier
- * estimates, so each one is only accepted if it is significantly above the result so far.
+ * Returns the largest significant dispersion factor (phi), or 1. Each candidate is the same history, grouped in longer
+ * blocks than the one before. Those give a noisier estimate, so it must be significantly above the result so far.
  */
 const selectSignificantDispersion = (
   candidates: readonly (readonly CellGroup[])[],
   standardErrors = MIN_STANDARD_ERRORS,
-): number =>
-  candidates.reduce((dispersion, groups) => {
+): number => {
+  let dispersion = 1;
+  for (const groups of candidates) {
     const { value, standardError } = estimateDispersionFromFailureSplit(groups);
     const margin = Math.max(MIN_RELATIVE_INCREASE, standardErrors * standardError);
-    return value > dispersion * (1 + margin) ? value : dispersion;
-  }, 1);
+    if (value > dispersion * (1 + margin)) dispersion = value;
+  }
+  return dispersion;
+};
 
 /**
  * Estimates the dispersion factor from how unevenly failures are split within each group of pods or time windows. With
  * equal request counts, it equals Pearson's chi-squared divided by its degrees of freedom.
  *
  * Each group is weighted by its failures, because failures produce the evidence. Deviations are not normalised pod by
- * pod, so one failure on a pod with few requests has little effect. The expected mean and variance are those of a
- * multinomial distribution.
+ * pod, so one failure on a pod with few requests has little effect.
  */
 const estimateDispersionFromFailureSplit = (groups: readonly CellGroup[]): DispersionEstimate =>
   toDispersionEstimate(groups.reduce(addFailureSplit, EMPTY_DISPERSION_SUMS));
 
 export const EMPTY_DISPERSION_SUMS = { failures: 0, squaredDeviation: 0, expectedDeviation: 0, variance: 0 };
 
-export const addFailureSplit = (split: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
+/**
+ * Adds how far a group's failures are from a split in proportion to its requests, as a sum of squares. It also adds the
+ * mean and the variance of this sum for independent failures, whose split is multinomial with the shares of requests.
+ *
+ * Two equally busy pods with 4 and 0 failures give 2² + 2² = 8, where chance gives 4 × (1 - 1/2) = 2. Phi is then 4.
+ */
+export const addFailureSplit = (sums: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
   const { requests, failures } = sumRequestCounts(group);
-  if (failures === 0) return split;
-  let [squaredDeviation, squares, cubes] = [split.squaredDeviation, 0, 0];
-  for (const cell of group) {
-    const share = cell.requests / requests;
-    squaredDeviation += (cell.failures - failures * share) ** 2;
-    squares += share ** 2;
-    cubes += share ** 3;
-  }
-  const variance =
-    2 * failures * (failures - 1) * (squares - 2 * cubes + squares ** 2) + 4 * failures * (cubes - squares ** 2);
+  if (failures === 0) return sums;
+  let { squaredDeviation } = sums;
+  for (const cell of group) squaredDeviation += (cell.failures - failures * (cell.requests / requests)) ** 2;
+  const squaredShares = sumBy(group, (cell) => (cell.requests / requests) ** 2);
+  const cubedShares = sumBy(group, (cell) => (cell.requests / requests) ** 3);
+  // Expanding the squares gives one term for each failure and one for each pair of failures, all uncorrelated.
+  const varianceOfPairs = 2 * failures * (failures - 1) * (squaredShares - 2 * cubedShares + squaredShares ** 2);
+  const varianceOfSingles = 4 * failures * (cubedShares - squaredShares ** 2);
   return {
-    failures: split.failures + failures,
+    failures: sums.failures + failures,
     squaredDeviation,
-    expectedDeviation: split.expectedDeviation + failures * (1 - squares),
-    variance: split.variance + variance,
+    expectedDeviation: sums.expectedDeviation + failures * (1 - squaredShares),
+    variance: sums.variance + (varianceOfPairs + varianceOfSingles),
   };
 };
 
-export const toDispersionEstimate = ({
-  squaredDeviation,
-  expectedDeviation,
-  variance,
-}: DispersionSums): DispersionEstimate => {
+/** Divides the observed squared deviation by the one that chance explains. Returns 1 if nothing could be compared. */
+export const toDispersionEstimate = (sums: DispersionSums): DispersionEstimate => {
+  const { squaredDeviation, expectedDeviation, variance } = sums;
   if (expectedDeviation <= 0) return { value: 1, standardError: 0 };
   const standardError = Math.sqrt(Math.max(0, variance)) / expectedDeviation;
   return { value: squaredDeviation / expectedDeviation, standardError };
@@ -197,31 +212,41 @@ interface PodEffects {
   readonly standardDeviation: number;
 }
 
+/** Sums each pod's failures, and those that it would have if each block's were split in proportion to the requests. */
+const sumFailuresByPod = (blocks: readonly CellGroup[]) => {
+  const sums = new Map<string, { pod: string; failures: number; expected: number }>();
+  for (const block of blocks) {
+    const total = sumRequestCounts(block);
+    for (const { pod, requests, failures } of block) {
+      const sum = sums.get(pod) ?? { pod, failures: 0, expected: 0 };
+      sum.failures += failures;
+      sum.expected += (total.failures * requests) / total.requests;
+      sums.set(pod, sum);
+    }
+  }
+  return [...sums.values()];
+};
+
 /**
  * Estimates how much the pods' failure ratios differ over the whole history. Returns null unless the difference is
  * statistically significant, after allowing for failures that come in bursts (`dispersion`).
  */
-const estimateLastingPodDifferences = (groups: readonly CellGroup[], dispersion: number): PodEffects | null => {
-  const sums = new Map<string, { failures: number; expected: number }>();
-  for (const group of groups) {
-    const { requests, failures } = sumRequestCounts(group);
-    for (const cell of group) {
-      const sum = sums.get(cell.pod) ?? { failures: 0, expected: 0 };
-      sum.failures += cell.failures;
-      sum.expected += (failures * cell.requests) / requests;
-      sums.set(cell.pod, sum);
-    }
-  }
-  const cells = [...sums].map(([pod, { failures, expected }]) => ({ pod, failures, requests: expected }));
-  const { value, standardError } = estimateDispersionFromFailureSplit([cells]);
+const estimateLastingPodDifferences = (blocks: readonly CellGroup[], dispersion: number): PodEffects | null => {
+  const pods = sumFailuresByPod(blocks);
+  // The whole history is one group, whose failures should be split in proportion to the expected ones. Those take the
+  // place of `requests`, of which only the shares are used.
+  const group = pods.map(({ pod, failures, expected }) => ({ pod, failures, requests: expected }));
+  const { value, standardError } = estimateDispersionFromFailureSplit([group]);
   if (value <= dispersion * (1 + MIN_STANDARD_ERRORS * standardError)) return null;
-  const totalFailures = sumRequestCounts(cells).failures;
-  const squares = sumBy(cells, ({ requests }) => requests ** 2);
-  const excessDeviation = (value - dispersion) * (totalFailures - squares / totalFailures);
-  return {
-    relativeFailureRatios: new Map(
-      cells.map(({ pod, failures, requests }) => [pod, requests === 0 ? 1 : failures / requests]),
-    ),
-    standardDeviation: Math.sqrt((excessDeviation / squares) * (cells.length / (cells.length - 1))),
-  };
+
+  // This is the method of moments. The squared deviation is `value` times `deviationByChance`, of which bursts explain
+  // `dispersion` times. Pods whose ratios have variance v add about v times `squaredExpected`, which is solved for v.
+  const totalFailures = sumBy(pods, ({ failures }) => failures);
+  const squaredExpected = sumBy(pods, ({ expected }) => expected ** 2);
+  const deviationByChance = totalFailures - squaredExpected / totalFailures;
+  const variance = ((value - dispersion) * deviationByChance) / squaredExpected;
+  const besselCorrection = pods.length / (pods.length - 1);
+  // A pod that served only while no pod failed expects no failures, and counts as average.
+  const ratios = new Map(pods.map(({ pod, failures, expected }) => [pod, expected === 0 ? 1 : failures / expected]));
+  return { relativeFailureRatios: ratios, standardDeviation: Math.sqrt(variance * besselCorrection) };
 };

@@ -4,8 +4,13 @@ import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } fr
 import type { Calibration } from '../../../base/model/plan.ts';
 import { sumBy } from '../../../base/util/sums.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { addRequestCounts } from '../comparison/evidence.ts';
-import { addFailureSplit, EMPTY_DISPERSION_SUMS, toDispersionEstimate } from './overdispersion-estimate.ts';
+import { addRequestCounts } from '../statistics/evidence.ts';
+import {
+  addFailureSplit,
+  type DispersionEstimate,
+  EMPTY_DISPERSION_SUMS,
+  toDispersionEstimate,
+} from './overdispersion-estimate.ts';
 
 /** One pod's counts between two scrapes. `at` is the time of the second scrape. */
 export interface PodScrapeCounts extends RequestCounts {
@@ -14,8 +19,9 @@ export interface PodScrapeCounts extends RequestCounts {
 }
 
 /**
- * The three comparisons that estimate the burst size. Pods are compared within short and within long time windows.
- * Neighbouring short windows are also compared with each other, which works for a single pod too.
+ * The three comparisons that estimate the burst size, in the order of the saved `groupings`. Time is cut into blocks,
+ * and a window has `blocks` of them. The first two compare the pods within a short and within a long window. The third
+ * compares the blocks of a window with each other, which works for a single pod too.
  */
 const DISPERSION_VIEWS = [
   { blocks: 1, by: 'pod' },
@@ -29,10 +35,7 @@ const BLOCK_MS: Ms = 5_000;
  * cap ensures that a canary that fails every request is still detected at the first poll.
  */
 export const MAX_ASSUMED_BURST_SIZE = 5;
-/**
- * If stable has no failures, more than this many failures per canary scrape count as an outage instead of a few
- * coinciding bursts.
- */
+/** If stable has no failures, more failures per canary scrape than this are an outage, and not coinciding bursts. */
 const OUTAGE_BURST_SIZE = 4 * MAX_ASSUMED_BURST_SIZE;
 /** Stable must have had this many bursts of failures before their estimated size is fully trusted. */
 const MIN_BURSTS_FOR_ESTIMATE = 4;
@@ -41,12 +44,8 @@ const MIN_BURSTS_FOR_ESTIMATE = 4;
  * within a single time window reveal little.
  */
 const MAX_TRUSTED_STANDARD_ERROR = 0.25;
-/**
- * Thresholds for the dispersion estimate, in standard errors. The estimate from short time windows counts only if it
- * exceeds 1 by `seen`. It is then raised by `margin`, in case it is too low. The estimate from long windows replaces it
- * if it is higher by `longer`.
- */
-const STANDARD_ERROR_FACTORS = { seen: 1, longer: 2, margin: 0.5 } as const;
+/** These margins are in standard errors. Their false positives are measured, not proved (test/bench/analysis.md). */
+const STANDARD_ERRORS = { toSeeBursts: 1, addedForSafety: 0.5, toPreferLong: 2 } as const;
 
 const EMPTY_VIEW: DispersionView = { sums: EMPTY_DISPERSION_SUMS, windowIndex: 0, currentWindow: [] };
 
@@ -57,6 +56,7 @@ export const createDispersionState = ({ dispersion }: Calibration): Overdispersi
   testedBursts: 0,
 });
 
+/** Adds to the sums behind the subject's mean burst size. Each pod's scrape with any failures counts as one burst. */
 export const recordFailureBurstsOfTestedVersion = (
   before: Overdispersion,
   counts: readonly PodScrapeCounts[],
@@ -82,35 +82,39 @@ export const addReferenceCountsToDispersionEstimate = (
   return { ...overdispersion, groupings };
 };
 
+/**
+ * Returns the view with the counts added to the cells of its current window. A cell is a pod or a block. The first
+ * scrape of a later window closes the current one, whose split of failures is then added to the view's sums. A closed
+ * window cannot be reopened, so a late scrape joins the current one. A scrape without requests has nothing to compare.
+ */
 const addCountsToDispersionWindows = (
   view: DispersionView,
-  { blocks, by }: (typeof DISPERSION_VIEWS)[number],
+  { blocks: blocksPerWindow, by }: (typeof DISPERSION_VIEWS)[number],
   counts: readonly PodScrapeCounts[],
   blockMs: Ms,
 ): DispersionView => {
   let { sums, windowIndex } = view;
   const cells = new Map(view.currentWindow);
-  for (const podCounts of counts) {
-    if (podCounts.requests === 0) continue;
-    const shortBlock = Math.floor(podCounts.at / blockMs);
-    if (Math.floor(shortBlock / blocks) > windowIndex) {
-      [sums, windowIndex] = [addTimeWindowToDispersionSums(sums, [...cells]), Math.floor(shortBlock / blocks)];
+  for (const scrape of counts) {
+    if (scrape.requests === 0) continue;
+    const blockIndex = Math.floor(scrape.at / blockMs);
+    const windowOfScrape = Math.floor(blockIndex / blocksPerWindow);
+    if (windowOfScrape > windowIndex) {
+      sums = addWindowToSums(sums, [...cells]);
+      windowIndex = windowOfScrape;
       cells.clear();
     }
-    const key = by === 'pod' ? podCounts.pod : String(shortBlock);
-    const existing = cells.get(key);
-    cells.set(key, existing === undefined ? podCounts : addRequestCounts(existing, podCounts));
+    const key = by === 'pod' ? scrape.pod : String(blockIndex);
+    const cell = cells.get(key);
+    cells.set(key, cell === undefined ? scrape : addRequestCounts(cell, scrape));
   }
   return { sums, windowIndex, currentWindow: [...cells] };
 };
 
 /** A time window with only one pod or scrape is skipped, because there is no split of failures to measure. */
-const addTimeWindowToDispersionSums = (
-  split: DispersionSums,
-  cells: DispersionView['currentWindow'],
-): DispersionSums => {
-  const counts = cells.map(([, tally]) => tally);
-  return counts.length < 2 ? split : addFailureSplit(split, counts);
+const addWindowToSums = (sums: DispersionSums, cells: DispersionView['currentWindow']): DispersionSums => {
+  const counts = cells.map(([, cell]) => cell);
+  return counts.length < 2 ? sums : addFailureSplit(sums, counts);
 };
 
 /**
@@ -120,37 +124,63 @@ const addTimeWindowToDispersionSums = (
 export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): Overdispersion => ({
   ...overdispersion,
   groupings: overdispersion.groupings.map(({ sums, windowIndex, currentWindow }) => ({
-    sums: addTimeWindowToDispersionSums(sums, currentWindow),
+    sums: addWindowToSums(sums, currentWindow),
     windowIndex,
     currentWindow: [],
   })),
 });
 
 /**
- * Estimates the dispersion factor (phi) from the reference version, which is usually stable. Both its history and this
- * rollout are used. `confidence` ranges from 0 to 1.
+ * Returns the dispersion factor that the estimates show, or 1. The estimate from short windows counts only if it is
+ * clearly above 1, and is then raised in case it is too low. The estimate from long windows replaces it if it is
+ * clearly higher. A standard error is relative to the phi that it is applied to, so 3 with 0.2 is raised to 3.3.
+ */
+const selectDispersion = (short: DispersionEstimate, long: DispersionEstimate): number => {
+  const areBurstsSeen = short.value > 1 + STANDARD_ERRORS.toSeeBursts * short.standardError;
+  const shortPhi = areBurstsSeen ? short.value * (1 + STANDARD_ERRORS.addedForSafety * short.standardError) : 1;
+  const isLongHigher = long.value > shortPhi * (1 + STANDARD_ERRORS.toPreferLong * long.standardError);
+  return isLongHigher ? long.value : shortPhi;
+};
+
+const hasNoFailureInCurrentWindow = ({ currentWindow }: DispersionView): boolean =>
+  currentWindow.every(([, { failures }]) => failures === 0);
+
+const countHistoryFailures = ({ history }: Calibration): number =>
+  history === null ? 0 : (history.durationMs / 1_000) * history.requestsPerSecond * history.failureRatio;
+
+/**
+ * Returns the sums of the short and of the long windows, including unfinished ones. The short windows compare pods, so
+ * they miss the failures of a window with only one. If those are most failures, the comparison over time stands in.
+ */
+const sumShortAndLongWindows = (groupings: Overdispersion['groupings']) => {
+  // The order is that of `DISPERSION_VIEWS`. The list is empty until the reference's first counts.
+  const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
+    groupings.map(({ sums, currentWindow }) => addWindowToSums(sums, currentWindow));
+  return { short: shortByPod.failures >= byTime.failures / 2 ? shortByPod : byTime, long: longByPod };
+};
+
+/**
+ * Returns how far the rollout's own estimate is trusted, where 1 is fully. This heuristic is the bursts seen as a share
+ * of those needed, capped by the estimate's precision. Twice the trusted standard error gives at most 1/4.
+ */
+const computeRolloutConfidence = (sums: DispersionSums, dispersion: number): number => {
+  const bursts = sums.failures / dispersion;
+  // The inverse variance grows in proportion to the data. A standard error of 0 gives Infinity, which sets no cap.
+  const precisionCap = (MAX_TRUSTED_STANDARD_ERROR / toDispersionEstimate(sums).standardError) ** 2;
+  return Math.min(bursts / MIN_BURSTS_FOR_ESTIMATE, precisionCap);
+};
+
+/**
+ * Returns the reference version's dispersion factor (phi): that of its history, which this rollout can only raise.
+ * `confidence` runs from 0 to 1, and adds up both sources. One burst in each gives at most 1/4 + 1/4.
  */
 const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration: Calibration) => {
-  const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
-    groupings.map(({ sums, currentWindow }) => addTimeWindowToDispersionSums(sums, currentWindow));
-  const primarySums = 2 * shortByPod.failures < byTime.failures ? byTime : shortByPod;
-  const [shortEstimate, longEstimate] = [toDispersionEstimate(primarySums), toDispersionEstimate(longByPod)];
-  const shortPhi =
-    shortEstimate.value > 1 + STANDARD_ERROR_FACTORS.seen * shortEstimate.standardError
-      ? shortEstimate.value * (1 + STANDARD_ERROR_FACTORS.margin * shortEstimate.standardError)
-      : 1;
-  const isLongerHigher =
-    longEstimate.value > shortPhi * (1 + STANDARD_ERROR_FACTORS.longer * longEstimate.standardError);
-  const dispersion = Math.max(calibration.dispersion, isLongerHigher ? longEstimate.value : shortPhi);
-  const { history } = calibration;
-  const historyFailures =
-    history === null ? 0 : (history.durationMs / 1_000) * history.requestsPerSecond * history.failureRatio;
-  const rolloutConfidence = Math.min(
-    primarySums.failures / dispersion / MIN_BURSTS_FOR_ESTIMATE,
-    (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.standardError) ** 2,
-  );
-  const confidence = Math.min(1, historyFailures / dispersion / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence);
-  return { dispersion, confidence };
+  const { short, long } = sumShortAndLongWindows(groupings);
+  const rolloutDispersion = selectDispersion(toDispersionEstimate(short), toDispersionEstimate(long));
+  const dispersion = Math.max(calibration.dispersion, rolloutDispersion);
+  const historyBursts = countHistoryFailures(calibration) / dispersion;
+  const historyConfidence = historyBursts / MIN_BURSTS_FOR_ESTIMATE;
+  return { dispersion, confidence: Math.min(1, historyConfidence + computeRolloutConfidence(short, dispersion)) };
 };
 
 /**
@@ -158,15 +188,17 @@ const estimateReferenceDispersion = ({ groupings }: Overdispersion, calibration:
  *
  * Phi is learned from stable's failures. Until stable has enough of them, the canary's mean burst size is blended in.
  * Otherwise an early burst could roll back a good release: at 5% of the traffic, the first burst hits the canary in one
- * of 20 releases.
+ * of 20 releases. The canary's bursts can only raise phi, and an outage of the canary alone does not even do that.
  */
 export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
   const { dispersion, confidence } = estimateReferenceDispersion(overdispersion, calibration);
-  const meanCanaryBurst = overdispersion.testedFailures / Math.max(1, overdispersion.testedBursts);
-  const hasStableNeverFailed =
-    confidence === 0 &&
-    overdispersion.groupings.every(({ currentWindow }) => currentWindow.every(([, { failures }]) => failures === 0));
-  const assumedPhi =
-    hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
+  const { testedFailures, testedBursts } = overdispersion;
+  if (testedBursts === 0) return dispersion;
+  const meanCanaryBurst = testedFailures / testedBursts;
+  // Any failure raises the confidence above 0, unless its window had nothing to compare it with.
+  const hasStableNeverFailed = confidence === 0 && overdispersion.groupings.every(hasNoFailureInCurrentWindow);
+  const isCanaryOutage = hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE;
+  if (isCanaryOutage) return dispersion;
+  const assumedPhi = Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
   return dispersion + (1 - confidence) * Math.max(0, assumedPhi - dispersion);
 };

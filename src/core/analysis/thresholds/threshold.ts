@@ -10,8 +10,8 @@ import { listExpressionSelectors } from '../../../base/promql/expression.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import { formatNumber, formatVersionName } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { buildVerdict } from '../comparison/check.ts';
-import { parseMetricPromql } from './query-range.ts';
+import { buildVerdict } from '../questions/answer.ts';
+import { isScaledByPods, parseMetricPromql } from './query-range.ts';
 import { getMinRateWindowMs } from './query-windows.ts';
 import type { ReferenceScale } from './totals.ts';
 
@@ -24,7 +24,8 @@ export type ThresholdResult =
 
 /**
  * Checks a measured value against a metric's thresholds. A value equal to a threshold passes. `max-increase` and
- * `max-decrease` can only fail if the other version's value is above zero.
+ * `max-decrease` can only fail if the other version's value is above zero. The scales say which multiples of that value
+ * an equal version may have. A failure reads like "9 exceeds 6 (stable's 16, scaled to the weight, plus 50%)".
  */
 export const checkThresholds = (
   gate: QueryGate,
@@ -40,22 +41,32 @@ export const checkThresholds = (
   if (min !== null && value < min) return fail(`is below the minimum of ${format(min)}`);
   if (!hasRelativeThreshold(gate)) return { kind: 'fine' };
   if (referenceValue === null) return { kind: 'unknown' };
-  if (referenceValue <= 0) {
-    const isIncreaseKnown = maxIncrease === null || max !== null || (referenceValue === 0 && value <= 0);
-    // If neither version sold anything, there is no proof that the canary can sell.
-    const isDecreaseKnown = maxDecrease === undefined || value > 0;
-    return { kind: isIncreaseKnown && isDecreaseKnown ? 'fine' : 'unknown' };
-  }
+  if (referenceValue <= 0) return { kind: canPassWithoutRatio(gate, value, referenceValue) ? 'fine' : 'unknown' };
 
-  const describeLimit = (limit: number, scale: number, change: string, share: number): string =>
-    `${format(limit)} (${formatVersionName(getOtherVersion(subject))}'s ${format(referenceValue)}${scale === 1 ? '' : ', scaled to the weight,'} ${change} ${formatNumber(share * 100, '%')})`;
-  const upperLimit = referenceValue * highestScale * (1 + (maxIncrease ?? 0));
-  if (maxIncrease !== null && value > upperLimit)
-    return fail(`exceeds ${describeLimit(upperLimit, highestScale, 'plus', maxIncrease)}`);
-  const lowerLimit = referenceValue * lowestScale * (1 - (maxDecrease ?? 0));
-  if (maxDecrease !== undefined && value < lowerLimit)
-    return fail(`is below ${describeLimit(lowerLimit, lowestScale, 'minus', maxDecrease)}`);
+  const referenceText = `${formatVersionName(getOtherVersion(subject))}'s ${format(referenceValue)}`;
+  const describeReference = (scale: number): string =>
+    scale === 1 ? referenceText : `${referenceText}, scaled to the weight,`;
+  const formatShare = (share: number): string => formatNumber(share * 100, '%');
+  if (maxIncrease !== null) {
+    const limit = referenceValue * highestScale * (1 + maxIncrease);
+    if (value > limit)
+      return fail(`exceeds ${format(limit)} (${describeReference(highestScale)} plus ${formatShare(maxIncrease)})`);
+  }
+  if (maxDecrease !== undefined) {
+    const limit = referenceValue * lowestScale * (1 - maxDecrease);
+    if (value < limit)
+      return fail(`is below ${format(limit)} (${describeReference(lowestScale)} minus ${formatShare(maxDecrease)})`);
+  }
   return { kind: 'fine' };
+};
+
+/** True if a value passes the relative thresholds although the reference is zero or less, and so gives no ratio. */
+const canPassWithoutRatio = (gate: QueryGate, value: number, referenceValue: number): boolean => {
+  // `max` takes the place of `max-increase` here, and the value has already passed it.
+  const passesIncrease = gate.maxIncrease === null || gate.max !== null || (referenceValue === 0 && value <= 0);
+  // If neither version sold anything, there is no proof that the canary can sell.
+  const passesDecrease = gate.maxDecrease === undefined || value > 0;
+  return passesIncrease && passesDecrease;
 };
 
 /** False for a version at weight 0, whose value reflects only its health probes. */
@@ -64,11 +75,18 @@ export const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): bo
 
 type FailureCounts = Pick<MetricState, 'failedInStep' | 'failedInRollout'>;
 
-/** Unlike in Flagger, reaching `failed-checks` rolls back at once, and missing data is not a failed check. */
-export const hasTooManyFailedMeasurements = (gate: QueryGate, counts: FailureCounts): boolean =>
-  gate.failedChecks === null ? counts.failedInStep > gate.failureLimit : counts.failedInRollout >= gate.failedChecks;
+/** True if the step has more failures than `failure-limit` tolerates. `failed-checks` replaces that limit if set. */
+const isStepOverFailureLimit = (gate: QueryGate, { failedInStep }: FailureCounts): boolean =>
+  gate.failedChecks === null && failedInStep > gate.failureLimit;
 
-/** Returns a clause to append, which says how much of a gate's tolerance is used up. */
+/**
+ * True if the step is over its `failure-limit`, or the whole rollout's failures have reached `failed-checks`. Unlike in
+ * Flagger, that rolls back at once, and missing data is not a failed check.
+ */
+export const hasTooManyFailedMeasurements = (gate: QueryGate, counts: FailureCounts): boolean =>
+  isStepOverFailureLimit(gate, counts) || (gate.failedChecks !== null && counts.failedInRollout >= gate.failedChecks);
+
+/** Returns a clause to append, such as " (failed check 2 of 5)" or " (1 failed measurement, 2 tolerated)", or ''. */
 export const formatFailedMeasurements = (gate: QueryGate, { failedInStep, failedInRollout }: FailureCounts): string => {
   if (gate.failedChecks !== null)
     return failedInRollout === 0 ? '' : ` (failed check ${failedInRollout} of ${gate.failedChecks})`;
@@ -77,20 +95,23 @@ export const formatFailedMeasurements = (gate: QueryGate, { failedInStep, failed
 };
 
 /**
- * Returns the verdict after a measurement. `failure` says why it failed, and is null if it passed. A tolerated failure
- * holds the weight, because a step may have time for only one measurement.
+ * Returns the verdict after a measurement, which `counts` already include. `failure` says why it failed, and is null if
+ * it passed. A reason reads like "canary value 0.9 exceeds the threshold of 0.5 (failed check 2 of 5)".
  */
 export const analyseThresholdMetric = (
   gate: QueryGate,
   counts: FailureCounts,
   failure: string | null,
 ): MetricVerdict => {
-  const tolerated = formatFailedMeasurements(gate, counts);
-  const hasFailed = hasTooManyFailedMeasurements(gate, counts);
-  if (failure !== null) return buildVerdict(hasFailed ? 'failed' : 'held', `${failure}${tolerated}`);
-  if (hasFailed && gate.failedChecks === null)
-    return buildVerdict('failed', `the value was outside its thresholds earlier${tolerated}`);
-  return buildVerdict('pass', `within its thresholds${tolerated}`);
+  const countText = formatFailedMeasurements(gate, counts);
+  if (failure !== null) {
+    // A tolerated failure holds the weight, because a step may have time for only one measurement.
+    return buildVerdict(hasTooManyFailedMeasurements(gate, counts) ? 'failed' : 'held', `${failure}${countText}`);
+  }
+  // A failed step stays failed if the value recovers. `failed-checks` counts other steps too, so it cannot show that.
+  if (isStepOverFailureLimit(gate, counts))
+    return buildVerdict('failed', `the value was outside its thresholds earlier${countText}`);
+  return buildVerdict('pass', `within its thresholds${countText}`);
 };
 
 /**
@@ -107,12 +128,13 @@ const TERMINATION_GRACE_MS: Ms = 30_000;
  * happen because stable keeps its name across the update.
  */
 const explainOldVersionInQuery = ({ plan, stage }: Rollout, spec: PlannedQuery, now: Ms): string | null => {
-  const expression = parseMetricPromql(spec);
-  if (!isPromqlMetric(spec) || findPlaceholders(spec.query).some(({ name }) => name === 'pods')) return null;
+  if (!isPromqlMetric(spec)) return null;
+  const selectsCurrentPods = findPlaceholders(spec.query).some(({ name }) => name === 'pods');
+  if (selectsCurrentPods) return null;
   const lookback = classifyQueryLookback(spec.query);
-  const selectors = listExpressionSelectors(expression);
-  const isRecorded = selectors.some(({ metric }) => RECORDING_RULE_RANGE_PATTERN.test(metric ?? ''));
-  if (lookback === 'range' || isRecorded)
+  const selectors = listExpressionSelectors(parseMetricPromql(spec));
+  const hasRecordedRange = selectors.some(({ metric }) => RECORDING_RULE_RANGE_PATTERN.test(metric ?? ''));
+  if (lookback === 'range' || hasRecordedRange)
     return 'the query range still includes the old version, which was outside the thresholds. Use `[{{window}}]` as the range to avoid this wait';
   const areOldPodsTerminating =
     hasStageFlag(stage, 'isFirstTrafficReturn') && now - stage.since < TERMINATION_GRACE_MS + getMinRateWindowMs(plan);
@@ -130,7 +152,10 @@ export const explainBreachCausedByOldVersion = (rollout: Rollout, spec: PlannedQ
   const lastResult = rollout.record.steps
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);
-  const wasOutsideThresholds =
-    lastResult?.stable != null && checkThresholds(spec, lastResult.stable, lastResult.canary).kind === 'failed';
+  if (lastResult?.stable == null) return null;
+  // The roles are swapped: the old version's last value is checked with the canary as its reference. A total gets no
+  // reference, because stable had more of the traffic, and so exceeds the canary even if both are healthy.
+  const reference = isScaledByPods(spec) ? null : lastResult.canary;
+  const wasOutsideThresholds = checkThresholds(spec, lastResult.stable, reference).kind === 'failed';
   return wasOutsideThresholds ? explainOldVersionInQuery(rollout, spec, now) : null;
 };

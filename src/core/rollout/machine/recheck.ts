@@ -23,12 +23,13 @@ import { dropCancellableEffects, isStableUnableToTakeTraffic, rollBackOrHalt } f
 
 /** Returns the doubt that must be rechecked before this failure causes a rollback, or null if it rolls back at once. */
 export const findDoubtToRecheck = (rollout: Rollout, reason: Reason): Doubt | null => {
-  if (reason.code !== 'metric-failed' || !canRecheck(rollout)) return null;
+  if (reason.code !== 'metric-failed') return null;
   if (isStableUnableToTakeTraffic(rollout, rollout.observation)) return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === reason.metric);
   // A provider that reports in time buckets would show the result of a recheck only minutes later.
   if (spec === undefined || spec.provider !== undefined) return null;
-  return rollout.analysis.metrics.find(({ name }) => name === spec.name)?.verdict.recheckCause ?? null;
+  const doubt = rollout.analysis.metrics.find(({ name }) => name === spec.name)?.verdict.recheckCause;
+  return doubt !== undefined && canRecheck(rollout, doubt.signal) ? doubt : null;
 };
 
 export const startRecheck = (
@@ -59,20 +60,27 @@ export const findBlockedRecheckReason = ({ stage, analysis }: Rollout): Reason |
   return isBlocked ? (analysis.rechecks?.at(-1)?.rollbackReason ?? null) : null;
 };
 
+/** All sources count the same requests, so the router and the app may take turns in reporting one problem. */
+const isSameProblem = ({ plan }: Rollout, a: Recheck, b: Recheck): boolean => {
+  const getKind = ({ rollbackReason }: Recheck) =>
+    plan.metrics.find(({ name }) => name === rollbackReason.metric)?.kind;
+  const isSameSymptom = getKind(a) === getKind(b) && a.doubt.signal === b.doubt.signal;
+  return a.rollbackReason.metric === b.rollbackReason.metric || isSameSymptom;
+};
+
 /**
  * True if the recheck shows that the new version is the cause. If both versions were degraded, or the canary had all
- * traffic, an incident may have ended by chance. The same metric must then fail with the weight, and recover without
+ * traffic, an incident may have ended by chance. The same problem must then come with the weight, and end without
  * it, a second time.
  */
 const isNewVersionAtFault = (rollout: Rollout, recheck: Recheck, earlier: readonly Recheck[]): boolean => {
   if (recheck.outcome !== 'recovered') return recheck.outcome === 'stopped';
-  const { metric } = recheck.rollbackReason;
-  const previous = earlier.findLast(({ rollbackReason }) => rollbackReason.metric === metric);
+  const previous = earlier.findLast((other) => isSameProblem(rollout, recheck, other));
   if (previous?.outcome !== 'recovered') return false;
   const lastBreak = listPeriodsWithoutCanary(rollout.analysis).findLast(
     ({ startedAt }) => startedAt < recheck.startedAt,
   );
-  const returnedAfterMs = recheck.startedAt - (lastBreak?.restoredAt ?? 0);
+  const returnedAfterMs = recheck.startedAt - Math.max(lastBreak?.restoredAt ?? 0, previous.lastOutageAt ?? 0);
   return returnedAfterMs <= getMaxReturnMs(rollout, previous) + 2 * rollout.plan.timings.counterIntervalMs;
 };
 
@@ -85,16 +93,21 @@ const restartLatestStep = (rollout: Rollout): Rollout => {
   return updateRollout(rollout, { step, record: { steps } });
 };
 
-const describeConfirmedFinding = ({ outcome, doubt, rollbackReason: { text } }: Recheck): string => {
+const describeConfirmedFinding = ({ outcome, doubt, rollbackReason: { text, cause: finding } }: Recheck): string => {
   if (outcome !== 'recovered') return `${text}. A recheck at weight 0 found no other cause`;
+  if (finding === 'breaks-stable') return `${text}. Stable recovered both times that the weight was set to 0`;
+  if (doubt.signal === 'client-errors') return `${text}. They stopped both times that the weight was set to 0`;
   const cause = doubt.signal === 'overload' ? 'probably overloads' : 'fails at full load, or overloads';
   return `${text}. The service recovered both times that the weight was set to 0, so the new version ${cause} a shared dependency`;
 };
 
-const describeDismissedFinding = ({ outcome, rollbackReason }: Recheck): string =>
-  outcome === 'continued'
+const describeDismissedFinding = ({ outcome, doubt, rollbackReason }: Recheck): string => {
+  if (outcome === 'continued' && doubt.signal === 'overload')
+    return `This problem continued at weight 0, so taking the canary's traffic away does not end it at once. ${rollbackReason.text}`;
+  return outcome === 'continued'
     ? `The rollout went on, because this problem continued at weight 0. Its likely cause is a client, a change in traffic or an outside incident. ${rollbackReason.text}`
     : `The service recovered at weight 0, and the weight was restored to see whether this problem returns. ${rollbackReason.text}`;
+};
 
 const NO_OPEN_READINGS = { openReadings: [], uncoveredReadings: [], settled: null } as const;
 
@@ -136,7 +149,7 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
 export const restoreWeight = (rollout: Rollout, now: Ms): Rollout => {
   const metrics = rollout.analysis.metrics.map((metric) => ({
     ...resetMetricForNewStep(metric, now),
-    degraded: undefined,
+    degraded: rollout.analysis.rechecks?.at(-1)?.outcome === 'recovered' ? undefined : metric.degraded,
   }));
   const restarted = updateRollout(rollout, { analysis: { metrics } });
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);

@@ -9,6 +9,7 @@ import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import { findLastControlEnd } from '../../../base/model/recheck.ts';
 import type { Rollout, Wait } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isStepIntervalOver } from '../../../base/model/step-interval.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { isWorker } from '../../../base/model/worker.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
@@ -23,6 +24,7 @@ import {
 import { areLogsSuspect, findLogsFailure, findLogsWait, needsFinalLogsRead } from './logs.ts';
 import { findUncountedFailuresReason, needsNewLogErrors } from './new-log-errors.ts';
 import { checkObservedShare, MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
+import { findUnsettledFinding } from './open-finding.ts';
 import { describeFirstLoadAnalysisWait } from './phases/load.ts';
 import { checkCanaryIdleAfterSwitch, listWaitsForStableBaseline } from './switch-gate.ts';
 
@@ -46,7 +48,8 @@ export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (reado
   for (const spec of rollout.plan.metrics) {
     const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (state === undefined || spec.dryRun) continue;
-    if (isMetricInUse(rollout, spec.name) || state.verdict.kind === 'failed') metrics.push([spec, state]);
+    const hasFinding = state.verdict.kind === 'failed' || state.verdict.kind === 'held';
+    if (isMetricInUse(rollout, spec.name) || hasFinding) metrics.push([spec, state]);
   }
   return metrics;
 };
@@ -90,7 +93,7 @@ const findMetricWait = (rollout: Rollout, spec: PlannedMetric, state: MetricStat
   const { name, onNoData } = spec;
   const { verdict, noDataSince, noDataReason } = state;
   if (noDataSince !== null) {
-    if (onNoData === 'ignore' && !isBeyondThreshold(spec, state)) return null;
+    if (onNoData === 'ignore' && !isBeyondThreshold(spec, state) && !isCanaryInDoubt(state)) return null;
     return {
       kind: 'no-data',
       metric: name,
@@ -213,6 +216,10 @@ export const findQueryBeyondThreshold = (rollout: Rollout): MetricState | undefi
 const isBeyondThreshold = ({ kind }: PlannedMetric, { verdict, queryWindow }: MetricState): boolean =>
   verdict.kind === 'held' && (kind === 'measured' || queryWindow?.breach !== undefined);
 
+/** True if a metric holds the weight for requests that it has counted. Only more data can dismiss that, not an outage. */
+const isCanaryInDoubt = ({ verdict, versionUnderTest, total }: MetricState): boolean =>
+  verdict.kind === 'held' && versionUnderTest === 'canary' && total.canary.requests > 0;
+
 /**
  * True if the step's clock is stopped, because the rollout is paused or a metric has no data. A metric that looks worse
  * on the canary, or too few requests, holds the step only once its interval is over. Most such suspicions fade before
@@ -262,8 +269,9 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
       };
     }
   }
-  if (hasStageFlag(rollout.stage, 'isFullLoad') && findQueryBeyondThreshold(rollout)?.noDataSince != null)
-    return checkNoDataTimeout(rollout, now);
+  const unsettled = findUnsettledFinding(rollout, now);
+  if (unsettled !== null) return unsettled;
+  if (hasStageFlag(rollout.stage, 'isFullLoad')) return checkNoDataTimeout(rollout, now);
   if (rollout.phase !== 'progressing' || !hasStageFlag(rollout.stage, 'holdsStep')) return null;
   return (
     findLogsFailure(rollout) ??
@@ -272,11 +280,6 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
     withIdleServiceCause(rollout, checkNoDataTimeout(rollout, now)) ??
     (isStepIntervalOver(rollout) ? checkObservedShare(rollout) : null)
   );
-};
-
-const isStepIntervalOver = (rollout: Rollout): boolean => {
-  const step = rollout.plan.steps[rollout.step];
-  return step !== undefined && rollout.stage.heldMs >= step.intervalMs;
 };
 
 /**

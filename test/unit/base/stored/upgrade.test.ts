@@ -12,7 +12,7 @@ import { findStableRequirement } from '../../../../src/base/model/serving.ts';
 import { parseStoredRollout, STATE_VERSION } from '../../../../src/base/stored/rollout.ts';
 import { upgradeReleaseNote, upgradeState } from '../../../../src/base/stored/upgrade/state.ts';
 import type { UnknownRecord } from '../../../../src/base/util/shape.ts';
-import { countRequestsSinceStep } from '../../../../src/core/analysis/comparison/counted-requests.ts';
+import { countRequestsSinceStep } from '../../../../src/core/analysis/questions/counted-requests.ts';
 import { hasHaltedAfterCleanup } from '../../../../src/core/rollout/status.ts';
 import { buildNotePatch, noteSchema, readReleaseNote } from '../../../../src/releases/controllers/release-note.ts';
 import { parseReleaseRecord } from '../../../../src/releases/whole-release/objects/record.ts';
@@ -29,10 +29,14 @@ const DELETED_KEYS: readonly RegExp[] = [
   /^metrics\.(responses\.msByPod|latency\.(cold|overdue))\b/,
   // Nothing read these. They were saved for readers that needed them.
   /^plan\.uids\b|\.ceiling\.reference$|\.(warmUpMs|oldestPodRequests)$/,
+  // Each pod's own age has replaced these totals.
+  /\bmetrics\.(warmUp|podAges)\.(since|requests)$/,
   // This object had only one key in use, which has taken its place.
   /\b(evidence|errors|latency|size)\.ceiling$/,
   // A metric's `origin`, `work` and `questions`, and the `quality` of its counts, are worked out from these.
   /\.(countedWork|isRouterWatch|isPartial|hasCounterDrop|hasStableCounterDrop)$/,
+  // The mean latency of generated requests decides, so only the counts of their slow responses are kept.
+  /\bload\.requests\.latency\.(?!subject|reference)/,
   // The Secret with the key is found without this name.
   /\bkeyOwner$/,
 ];
@@ -211,6 +215,16 @@ describe('what an earlier version did not save', () => {
     expect(subject.requests).toBeGreaterThan(0);
     expect(stream && countRequestsSinceStep(stream, 0)?.canary.requests).toBeCloseTo(subject.requests, 0);
   });
+});
+
+test('a doubt that is no concern any more stays among the warnings', () => {
+  const stored = readStoredRollout('8f64e29/paused-at-20');
+  const concerns = ['low-share', 'route-vanished'].map((kind) => ({ kind, text: `text of ${kind}` }));
+  const warnings = concerns.map(({ text }) => text);
+
+  const { analysis, record } = openRollout({ ...stored, concerns, warnings });
+
+  expect([analysis.concerns, record.warnings]).toEqual([[concerns[1]], warnings]);
 });
 
 describe('a state of commit bbafa646', () => {

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { MetricVerdict } from '../../../../src/base/model/metric.ts';
-import type { AnalysisContext } from '../../../../src/core/analysis/comparison/scored-metric.ts';
-import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
-import { formatEvidenceScore } from '../../../../src/core/analysis/comparison/verdict-text.ts';
+import { getMetricCalibration } from '../../../../src/core/analysis/counting/calibration.ts';
+import type { AnalysisContext } from '../../../../src/core/analysis/questions/scored-metric.ts';
+import { formatEvidenceScore } from '../../../../src/core/analysis/questions/verdict-text.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 import {
   computeVerdictsFromCounts,
@@ -275,7 +275,7 @@ test('rolls back a canary that fails everything after the hold, even if stable f
     analyseSingleMetric(buildBothFailing(200), HELD_LONG_ENOUGH).kind,
   ]).toEqual(['held', 'failed']);
   expect(analyseSingleMetric(buildBothFailing(200), HELD_LONG_ENOUGH).explanation).toContain(
-    'exceeding the ceiling of 2%',
+    'exceeds the ceiling of 2%',
   );
   expect(analyseSingleMetric(buildBothFailing(20), HELD_LONG_ENOUGH).kind).toBe('pass');
 });

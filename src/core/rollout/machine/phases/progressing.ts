@@ -2,9 +2,11 @@ import { hasMatchStep } from '../../../../base/model/matched-users.ts';
 import { getNewVersionReplicas, type PlannedStep } from '../../../../base/model/plan.ts';
 import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
 import { doesCanaryGetAllTraffic, isSplitByRouter } from '../../../../base/model/serving.ts';
+import { isStepIntervalOver } from '../../../../base/model/step-interval.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { isScaledByPods } from '../../../analysis/samples.ts';
-import { describeWaitForProblemToReturn } from '../first-scrape.ts';
+import { shouldSkipStep } from '../broken-stable.ts';
+import { describeWaitForProblemToReturn } from '../open-finding.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
   hasSuspectMetric,
@@ -108,10 +110,11 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
     if (loadWait !== null) return loadWait;
     return wasCanaryAnalysed(rollout) || isZeroWeightStep(rollout) ? null : 'the first canary analysis';
   }
-  if (rollout.stage.heldMs < getCurrentPlannedStep(rollout).intervalMs) return 'the step interval';
+  if (shouldSkipStep(rollout)) return describePendingWorkflowCheck(rollout);
+  if (!isStepIntervalOver(rollout)) return 'the step interval';
   const why =
     listReasonsStepMustWait(rollout)[0]?.why ??
-    describeWaitForProblemToReturn(rollout, now) ??
+    describeWaitForProblemToReturn(rollout) ??
     describePendingWorkflowCheck(rollout) ??
     describeLoadTestWait(rollout, rollout.stage.countedUntil, now);
   if (why !== null) return why;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { hideLikelySecretsInLogLine } from '../../../../../src/config/secrets/patterns.ts';
+import { countNewLogErrors, MAX_LINES_PER_READ } from '../../../../../src/core/analysis/logs/count-errors.ts';
 import {
   addLogsReading,
   computeLogsVerdict,
   INITIAL_LOGS_STATE,
-} from '../../../../../src/core/analysis/logs/compare-logs.ts';
-import { countNewLogErrors, MAX_LINES_PER_READ } from '../../../../../src/core/analysis/logs/count-errors.ts';
+} from '../../../../../src/core/analysis/questions/success/logged-errors.ts';
 
 const START = Date.UTC(2026, 0, 2);
 const PERIOD = { durationMs: 10_000, lastLineAt: null };
@@ -32,6 +32,12 @@ describe('counting of error events', () => {
     ['Gin', '2026/01/02 10:00:00 [Recovery] 2026/01/02 - 10:00:00 panic recovered:\nx\n/a.go:1 (0x1)'],
   ])('counts each stack trace of %s once', (_, trace) => {
     expect(countNewLogErrors(stampLines(trace) + stampLines(trace, 1), PERIOD)?.errors).toBe(2);
+  });
+
+  test('does not scale up the errors of a full response that reaches back to the last read', () => {
+    const log = stampLines('ok').repeat(MAX_LINES_PER_READ - 1) + stampLines('level=error msg=x', 1_000);
+
+    expect(countNewLogErrors(log, { ...PERIOD, lastLineAt: START })).toMatchObject({ errors: 1, coverage: 1 });
   });
 
   test('does not count a stack trace that belongs to a warning', () => {

@@ -6,7 +6,7 @@ import {
   type PlannedRequest,
 } from '../../../../../src/base/model/load.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
-import { analyseLoadTestRound, INITIAL_LOAD_STATE } from '../../../../../src/core/analysis/comparison/load.ts';
+import { analyseLoadTestRound, INITIAL_LOAD_STATE } from '../../../../../src/core/analysis/questions/load.ts';
 import { createRandomStream } from '../../../../sandbox/random.ts';
 
 interface MockResponse {
@@ -67,8 +67,11 @@ test.each<[string, MockResponse, MockResponse, Partial<PlannedRequest>, string |
   ['an empty body like stable', { bytes: 0 }, { bytes: 0 }, {}, null],
   ['an empty body with `min-size: 0`', { bytes: 0 }, {}, { minResponseBytes: 0 }, null],
   ['a body below `min-size`', { bytes: 800 }, {}, { minResponseBytes: 900 }, 'size'],
-  ['50 ms instead of 5 ms', { ms: 50 }, { ms: 5 }, {}, null],
-  ['1.5 s instead of 1 s', { ms: 1_500 }, { ms: 1_000 }, {}, null],
+  ['25 ms instead of 5 ms', { ms: 25 }, { ms: 5 }, {}, null],
+  ['50 ms instead of 5 ms', { ms: 50 }, { ms: 5 }, {}, 'latency'],
+  ['1.25 s instead of 1 s', { ms: 1_250 }, { ms: 1_000 }, {}, null],
+  ['1.5 s instead of 1 s', { ms: 1_500 }, { ms: 1_000 }, {}, 'latency'],
+  ['120 ms instead of 40 ms', { ms: 120 }, {}, {}, 'latency'],
   ['300 ms instead of 40 ms', { ms: 300 }, {}, {}, 'latency'],
   ['300 ms with `latency: false`', { ms: 300 }, {}, { comparesLatency: false }, null],
   ['a canary that fixes a failing stable', {}, { status: 500 }, {}, null],
