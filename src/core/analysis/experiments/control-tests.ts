@@ -100,7 +100,9 @@ const measureControlLatency = ({ control, metric }: RunningControl): ControlRead
   const measured = { level: measureLatency(metric), requests: countRequests(metric) };
   if (isControlFast(measured, canary)) {
     const isComplete = countRequestsOfYoungestPod(metric, pods) >= MIN_REQUESTS_OF_FAST_POD;
-    return { measured, isComplete, ...(hasColdStart(metric) && { explanation: { warmUp } }) };
+    // Beside long polls, means are mostly chance. The canary's may then be low, or the control's below stable's.
+    const canExplain = canary.level >= RELEVANT_SLOWDOWN.factor && measured.level >= 1 && hasColdStart(metric);
+    return { measured, isComplete, ...(canExplain && { explanation: { warmUp } }) };
   }
 
   const onRoute = slowRoute && measureRouteLevels(metric).get(slowRoute.route);
