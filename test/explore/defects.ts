@@ -72,7 +72,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'missing data passes',
     file: 'src/core/rollout/machine/step-gate.ts',
-    find: "if (onNoData === 'ignore' && !isBeyondThreshold(spec, state)) return null;",
+    find: "if (onNoData === 'ignore' && !isBeyondThreshold(spec, state) && !isCanaryInDoubt(state)) return null;",
     put: 'return null;',
   },
   {

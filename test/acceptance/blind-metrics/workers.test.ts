@@ -71,7 +71,7 @@ test.each<[string, Worker, string]>([
   ['has few jobs', { getJobs: (second) => 1 + (second % 2) }, 'completed'],
   [
     'has few jobs, and one pod that stalls',
-    { getJobs: (second) => 1 + (second % 2), getAppetite: (jobs, index) => Number(index > 0 || jobs < 200) },
+    { getJobs: (second) => 1 + (second % 2), getAppetite: (jobs, index) => Number(index > 0 || jobs < 50) },
     'metric-failed',
   ],
   ['has one pod that stalls late', { getAppetite: (jobs, index) => Number(index > 0 || jobs < 650) }, 'metric-failed'],
