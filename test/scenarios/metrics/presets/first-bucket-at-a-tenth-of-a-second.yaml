@@ -4,6 +4,8 @@ base: [deployment, service, httproute, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-slow
 relabel:
+  # Relabelling cannot turn the sum's seconds into milliseconds.
+  - { source_labels: [__name__], regex: http_request_duration_seconds_sum, action: drop }
   - { source_labels: [__name__], regex: 'http_request_duration_seconds(.*)', target_label: __name__, replacement: 'http_requests_duration_ms$1' }
   - { source_labels: [le], regex: '10', target_label: le, replacement: '10000' }
   - { source_labels: [le], regex: '5', target_label: le, replacement: '5000' }
