@@ -31,7 +31,7 @@ interface ControlReading {
   readonly measured: SymptomLevel;
   /** False while more requests could change the result. If the control's time is up, the reading counts as it is. */
   readonly isComplete: boolean;
-  /** What the service does with any version, which may excuse the canary. Unset if the control lacks the symptom. */
+  /** The warm-up or bypass that any version has, which may excuse the canary. Unset if the control lacks it. */
   readonly explanation?: Pick<Control, 'warmUp' | 'routedShare' | 'slowRoute' | 'laterHalf'>;
 }
 

@@ -35,7 +35,7 @@ export interface ServiceWindows {
   readonly canarySinceOnset: RequestCounts;
 }
 
-/** What the canary does while stable is degraded, and the highest share of failed or slow requests so far. */
+/** The canary's health while stable is degraded, and the highest share of failed or slow requests so far. */
 export type ServiceAnswer = Pick<Degradation, 'canary' | 'ratio'>;
 
 /**

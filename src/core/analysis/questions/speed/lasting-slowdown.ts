@@ -74,7 +74,7 @@ const isPodYoung = (periods: readonly PodPeriod[]): boolean => {
 const arePodsGettingFaster = (pods: PodHistories): boolean =>
   isClearlySlower(measurePartOfLife(pods, 1 / 4, 1 / 2), measureLaterHalf(pods), 1 / MAX_IMPROVED_SHARE);
 
-/** What is known about a canary whose mean latency exceeds stable's by more than the tolerances. */
+/** The state of a canary whose mean latency exceeds stable's by more than the tolerances. */
 export interface SlowCanary {
   readonly pods: PodHistories;
   /** The canary's requests in the whole rollout, including those of pods that have been replaced. */
